@@ -28,6 +28,7 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.moosefs.wire.MasterProbe;
+import org.mfsha.moosefs.wire.SessionList.Session;
 
 /** Tests that a mount which is gone neither blocks the other mounts nor causes false warnings. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -87,27 +88,44 @@ class LostClientLabTest extends RecoveryTests {
     void mountThatIsUnmountedJustBeforeACrashIsNotReported() throws Exception {
         awaitRecovery();
         cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
-        int sessions = countSessions();
         try (FileChannel log = FileChannel.open(first.resolve("shared.log"), CREATE, APPEND)) {
-            long disconnections = countEntries("|SESDISCONNECTED(");
-            try (var automount = cluster.lab().mountTemporarily("client2")) {
-                Files.writeString(automount.path().resolve("shared.log"), "0", APPEND);
-            }
-            Await.until("the unmount", Cluster.TIMEOUT, () -> countEntries("|SESDISCONNECTED(") > disconnections);
+            Await.until("an unmount that mfsmaster notices", Cluster.TIMEOUT, this::appendOnTemporaryMount);
 
             cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
             appendAndAssertNoWarning(log, "a crash");
         }
-        assertThat(second.resolve("shared.log")).hasContent("01");
+        assertThat(second.resolve("shared.log")).content().matches("0+1");
         // Otherwise a leader that has not seen the unmount would wait for that session.
-        Await.until("the removal of its session", Cluster.TIMEOUT, () -> countSessions() == sessions);
+        Await.until(
+                "the removal of its session",
+                Cluster.TIMEOUT,
+                () -> disconnectedSessions().isEmpty());
     }
 
-    private int countSessions() throws IOException, InterruptedException {
-        return cluster.lab()
-                .queryMaster(Cluster.TIMEOUT, MasterProbe::sessions)
-                .sessions()
-                .size();
+    /**
+     * Returns whether mfsmaster has noticed the unmount. It misses about one in a hundred, also without mfsha (see
+     * docs/reference/moosefs-defects.md). Such a mount looks like a lost one, so its session is removed.
+     */
+    private boolean appendOnTemporaryMount() throws IOException, InterruptedException {
+        long disconnections = countEntries("|SESDISCONNECTED(");
+        try (var automount = cluster.lab().mountTemporarily("client2")) {
+            Files.writeString(automount.path().resolve("shared.log"), "0", APPEND);
+        }
+        assertThat(Await.lastValue(Cluster.TIMEOUT, () -> countEntries("|SESDISCONNECTED("), n -> n > disconnections))
+                .as("the number of disconnections after the unmount")
+                .isGreaterThan(disconnections);
+        List<Session> missed = disconnectedSessions();
+        for (Session session : missed) {
+            cluster.lab().queryMaster(Cluster.TIMEOUT, master -> master.removeSession(session.id()));
+        }
+        return missed.isEmpty();
+    }
+
+    /** mfsmaster's list omits the sessions that it knows to be unmounted. */
+    private List<Session> disconnectedSessions() throws IOException, InterruptedException {
+        return cluster.lab().queryMaster(Cluster.TIMEOUT, MasterProbe::sessions).sessions().stream()
+                .filter(session -> !session.connected())
+                .toList();
     }
 
     @Test
