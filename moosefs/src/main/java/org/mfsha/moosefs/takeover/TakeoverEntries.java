@@ -382,7 +382,8 @@ public final class TakeoverEntries implements AutoCloseable {
         Map<Long, ReplyRecord> records = lost.mayHaveReachedClients() ? Map.of() : replyRecords;
         UnansweredChanges unanswered =
                 lost.mayHaveReachedClients() ? ChangeHistory.none(sessions) : changes.unanswered(sessions, records);
-        Set<OpenFile> presumed = lost.mayExist() ? presumedOpens(records) : Set.of();
+        Set<Long> unmounted = sessions.unmounted(replyRecords);
+        Set<OpenFile> presumed = lost.mayExist() ? presumedOpens(records, unmounted) : Set.of();
         presumed.forEach(file -> texts.add(seconds + "|" + ACQUIRE.format(file.session(), file.inode())));
         List<ChangelogEntry> entries = new ArrayList<>(texts.size());
         for (String text : texts) {
@@ -390,16 +391,21 @@ public final class TakeoverEntries implements AutoCloseable {
         }
         boolean safe = !lost.mayExist()
                 || (nextChunkId.isKnown() && (!lost.mayHaveReachedClients() || freeInodes.covers(lost)));
-        var previous = new PreviousMounts(
-                mounts.hosts(), sessions.disconnectedFor(lastSeconds, seconds), sessions.unmounted(replyRecords));
+        var previous = new PreviousMounts(mounts.hosts(), sessions.disconnectedFor(lastSeconds, seconds), unmounted);
         return new Plan(entries, inherited(writes, unanswered, seconds).withPresumed(presumed), safe, previous);
     }
 
-    /** Returns none unless all open files are known, because opening one twice would abort the replay. */
-    private Set<OpenFile> presumedOpens(Map<Long, ReplyRecord> records) {
+    /**
+     * Returns none unless all open files are known, because opening one twice would abort the replay.
+     *
+     * @param unmounted the sessions that get no files. The previous leader's checkpoint can lack such a session, and
+     *     the {@link ReplayFilter} can mask its removal only if it has no open files.
+     */
+    private Set<OpenFile> presumedOpens(Map<Long, ReplyRecord> records, Set<Long> unmounted) {
         Set<OpenFile> files = presumedOpens.files(records);
         files.removeIf(file -> !locks.hasAllOpenFiles()
                 || sessions.isAbsent(file.session())
+                || unmounted.contains(file.session())
                 || !freeInodes.mayExist(file.inode())
                 || locks.openInodes().isOpen(file.session(), file.inode()));
         return files;

@@ -14,11 +14,12 @@ import org.mfsha.moosefs.wire.ProtocolException;
 /**
  * Removes the sessions of the mounts that were unmounted shortly before the takeover. Not thread-safe.
  *
- * <p>The previous mfsmaster would have removed them within 120 s. The new one does not know of the unmounts, and would
- * keep them for a day (sessions.c, sessions_check; 3.0.117 and 4.59.2). A later leader might then wait for these
- * mounts, and report the files that they had open as being at risk.
+ * <p>The previous mfsmaster would have removed them within 130 s. The new one does not know of the unmounts, and would
+ * keep these sessions and their file locks for SESSION_SUSTAIN_TIME, a day by default (sessions.c, sessions_check;
+ * 3.0.117 and 4.59.2). A later leader might also wait for these mounts, and report their open files as being at risk.
  *
- * <p>The removal is harmless at any delay, because an unmounted client never returns, and its session ID is not reused.
+ * <p>A late removal does no harm, because mfsmount never resumes a session that it has closed (mastercomm.c,
+ * fs_nop_thread), and the session's ID is not reused.
  */
 public final class UnmountedSessions implements LeaderTask {
     private static final Logger LOG = System.getLogger(UnmountedSessions.class.getName());
@@ -28,7 +29,7 @@ public final class UnmountedSessions implements LeaderTask {
 
     /** Sends the request to the serving mfsmaster. */
     public interface Remover {
-        /** Returns false if mfsmaster has refused, because the session is connected. */
+        /** Returns whether the session no longer exists. mfsmaster refuses to remove one that is connected. */
         boolean remove(long session) throws IOException;
     }
 
@@ -65,7 +66,7 @@ public final class UnmountedSessions implements LeaderTask {
 
     private void remove(long session) throws IOException {
         if (remover.remove(session)) {
-            LOG.log(Level.INFO, "removed session " + session + ", because it was unmounted before the takeover");
+            LOG.log(Level.INFO, "session " + session + " was unmounted before the takeover, and is now removed");
         } else {
             LOG.log(Level.WARNING, "keeping session " + session + ", because a client has used it after its unmount");
         }

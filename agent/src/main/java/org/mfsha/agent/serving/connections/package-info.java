@@ -5,7 +5,7 @@
  * reports if clients cannot reach this node. {@link org.mfsha.agent.serving.connections.MountMonitor} reports mounts
  * that are absent or refused. {@link org.mfsha.agent.serving.connections.LateAnnouncements} and
  * {@link org.mfsha.agent.serving.connections.ChunkserverWakeup} help absent peers to reconnect.
- * {@link org.mfsha.agent.serving.connections.UnmountedSessions} removes the sessions that the previous leader has left
- * behind.
+ * {@link org.mfsha.agent.serving.connections.UnmountedSessions} removes the sessions of mounts that were unmounted just
+ * before the takeover.
  */
 package org.mfsha.agent.serving.connections;

@@ -122,6 +122,7 @@ public final class SessionTracker implements Tracker {
         if (!logsReconnections && entry.operation().onOpenFiles() == OnOpenFiles.OPEN) {
             sessions.computeIfPresent(
                     entry.number(0), (_, session) -> new Session(session.export, CONNECTED, highestSeconds));
+            disconnections.remove(entry.number(0));
         }
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -27,13 +28,22 @@ final class UnmountedSessionsTest {
 
     private long version;
 
+    @TempDir
+    private Path directory;
+
     @BeforeEach
-    void disconnectOneOfTwoSessions(@TempDir Path directory) throws IOException {
+    void disconnectOneOfTwoSessions() throws IOException {
+        disconnectOneOfTwoSessions("SESS 1.6");
+    }
+
+    private void disconnectOneOfTwoSessions(String section) throws IOException {
         Path file = TestMetadataFiles.write(
-                directory.resolve("base"), 10, 7, Map.of("SESS 1.6", TestMetadataFiles.sessions()));
+                directory.resolve(section), 10, 7, Map.of(section, TestMetadataFiles.sessions()));
         planner = TakeoverEntries.from(MetadataFile.open(file), 100);
         log("100|SESADD(#1,1):1");
         log("100|SESADD(#1,1):2");
+        log("100|ACQUIRE(1,650)");
+        log("100|RELEASE(1,650)");
         version = planner.nextVersion();
         log(DISCONNECTION);
     }
@@ -64,5 +74,33 @@ final class UnmountedSessionsTest {
         log("101|SESCONNECTED(1)");
 
         assertThat(unmountedWithRecordOf(DISCONNECTION)).isEmpty();
+    }
+
+    /** MooseFS 3 does not log a reconnection. */
+    @Test
+    void sessionThatHasOpenedAFileAgainIsNotUnmounted() throws IOException {
+        planner.close();
+        disconnectOneOfTwoSessions("SESS 1.5");
+        assertThat(unmountedWithRecordOf(DISCONNECTION)).containsExactly(1L);
+
+        log("101|ACQUIRE(1,2)");
+
+        assertThat(unmountedWithRecordOf(DISCONNECTION)).isEmpty();
+    }
+
+    /** A standby whose checkpoint lacks the session could then not replay its removal. */
+    @Test
+    void crashOpensNoFilesForAnUnmountedSession() {
+        assertThat(entriesAfterCrash()).anyMatch(text -> text.contains("|ACQUIRE(1,"));
+
+        assertThat(unmountedWithRecordOf(DISCONNECTION)).containsExactly(1L);
+
+        assertThat(entriesAfterCrash()).noneMatch(text -> text.contains("|ACQUIRE(1,"));
+    }
+
+    private List<String> entriesAfterCrash() {
+        return planner.plan(planner.nextVersion(), 100, LostTail.UNACKNOWLEDGED, true).entries().stream()
+                .map(ChangelogEntry::text)
+                .toList();
     }
 }
