@@ -88,13 +88,16 @@ class LostClientLabTest extends RecoveryTests {
     void mountThatIsUnmountedJustBeforeACrashIsNotReported() throws Exception {
         awaitRecovery();
         cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
+        int appends = 1;
         try (FileChannel log = FileChannel.open(first.resolve("shared.log"), CREATE, APPEND)) {
-            Await.until("an unmount that mfsmaster notices", Cluster.TIMEOUT, this::appendOnTemporaryMount);
+            for (; !appendOnTemporaryMount(); appends++) {
+                assertThat(appends).as("the unmounts that mfsmaster has missed").isLessThan(5);
+            }
 
             cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
             appendAndAssertNoWarning(log, "a crash");
         }
-        assertThat(second.resolve("shared.log")).content().matches("0+1");
+        assertThat(second.resolve("shared.log")).hasContent("0".repeat(appends) + "1");
         // Otherwise a leader that has not seen the unmount would wait for that session.
         Await.until(
                 "the removal of its session",
@@ -106,14 +109,12 @@ class LostClientLabTest extends RecoveryTests {
      * Returns whether mfsmaster has noticed the unmount. It misses about one in a hundred, also without mfsha (see
      * docs/reference/moosefs-defects.md). Such a mount looks like a lost one, so its session is removed.
      */
-    private boolean appendOnTemporaryMount() throws IOException, InterruptedException {
+    private boolean appendOnTemporaryMount() throws Exception {
         long disconnections = countEntries("|SESDISCONNECTED(");
         try (var automount = cluster.lab().mountTemporarily("client2")) {
             Files.writeString(automount.path().resolve("shared.log"), "0", APPEND);
         }
-        assertThat(Await.lastValue(Cluster.TIMEOUT, () -> countEntries("|SESDISCONNECTED("), n -> n > disconnections))
-                .as("the number of disconnections after the unmount")
-                .isGreaterThan(disconnections);
+        Await.until("the unmount", Cluster.TIMEOUT, () -> countEntries("|SESDISCONNECTED(") > disconnections);
         List<Session> missed = disconnectedSessions();
         for (Session session : missed) {
             cluster.lab().queryMaster(Cluster.TIMEOUT, master -> master.removeSession(session.id()));
