@@ -140,10 +140,7 @@ class MovingAddressLabTest {
         AgentStatus status = cluster.awaitStatus("m1", "the refusal", each -> each.hasProblem(PROBLEM));
         assertThat(status.problems(PROBLEM)).hasSize(1);
         assertThat(status.problems("chunkservers-disconnected")).isEmpty();
-        String line = "CRITICAL [" + PROBLEM + "]";
-        assertThat(Await.lastValue(
-                        Cluster.TIMEOUT, () -> cluster.mfsha("m1", "status").output(), text -> text.contains(line)))
-                .contains(line);
+        cluster.awaitOutput("m1", "status", "CRITICAL [" + PROBLEM + "]");
     }
 
     private void moveLeaderTo(String node) throws Exception {

@@ -100,8 +100,8 @@ class FileSystemStatusLabTest {
                 }
             }
 
-            awaitOutput(cluster, "m3", "status", "Chunkservers: 6 connected\nMounts:       1 connected\n");
-            awaitOutput(cluster, "m3", "status", "with one copy by design");
+            cluster.awaitOutput("m3", "status", "Chunkservers: 6 connected\nMounts:       1 connected\n");
+            cluster.awaitOutput("m3", "status", "with one copy by design");
         }
     }
 
@@ -171,12 +171,12 @@ class FileSystemStatusLabTest {
                     new FileOutputStream(lab.mount("client1").resolve("log").toFile(), true)) {
                 log.write(1);
                 log.getFD().sync();
-                awaitOutput(cluster, "w1", "status", "Mounts:       1 connected");
+                cluster.awaitOutput("w1", "status", "Mounts:       1 connected");
                 lab.cut("client1");
                 try {
                     lab.kill(cluster.leader().node(), ProcessSelector.MFSMASTER);
-                    awaitOutput(cluster, "w1", "history", mountName(lab, "client1") + " did not reconnect");
-                    awaitOutput(cluster, "w1", "status", "0 connected, 1 absent");
+                    cluster.awaitOutput("w1", "history", mountName(lab, "client1") + " did not reconnect");
+                    cluster.awaitOutput("w1", "status", "0 connected, 1 absent");
                 } finally {
                     lab.heal("client1");
                 }
@@ -193,12 +193,5 @@ class FileSystemStatusLabTest {
 
     private static String mountName(Lab lab, String client) throws IOException {
         return lab.host(client).address() + ":" + lab.host(client).mountPoint();
-    }
-
-    private static void awaitOutput(Cluster cluster, String node, String command, String text) throws Exception {
-        Await.until(
-                "'" + text + "' in the " + command,
-                Cluster.TIMEOUT,
-                () -> cluster.mfsha(node, command).output().contains(text));
     }
 }
