@@ -230,9 +230,13 @@ static void shorten(struct guard *guard, int64_t lease) {
     send_event("shortened %" PRId64, lease);
 }
 
+/*
+ * The agent sends "resume" when it has regained the lease, and also in reply to each suspension that the guard reports.
+ * An earlier command may therefore have resumed or killed mfsmaster already.
+ */
 static void resume(struct guard *guard, int64_t lease) {
-    if (!guard->suspended) {
-        send_event("error mfsmaster is not suspended");
+    if (!guard->suspended || guard->killed) {
+        extend(guard, lease);
     } else if (acquire_address(guard, lease)) {
         guard->suspended = false;
         enforce_lease(guard); /* the lease may have expired while the virtual IP was being added */

@@ -280,7 +280,7 @@ public final class GuardedMaster implements AutoCloseable {
         }
     }
 
-    /** Resumes a suspended mfsmaster with a new lease deadline. */
+    /** Resumes mfsmaster with a new lease deadline. If it is not suspended, this is equivalent to {@link #extend}. */
     public void resume(long leaseUntilNanos) {
         interposer.extendLease(leaseUntilNanos);
         sendCommand("resume " + leaseUntilNanos);

@@ -119,6 +119,27 @@ class GuardIT extends GuardFixture {
         }
     }
 
+    /** The agent sends one resume when the lease is renewed, and another for each suspension that the guard reports. */
+    @Test
+    void repeatedResumeOnlyExtendsLease() throws Exception {
+        try (Guard guard = Guard.start(network, SLEEP)) {
+            guard.serve(LONG_LEASE_MILLIS);
+            guard.expireLease();
+            guard.send(
+                    Guard.leaseCommand("resume", SHORT_LEASE_MILLIS),
+                    Guard.leaseCommand("resume", LONG_LEASE_MILLIS),
+                    Guard.leaseCommand("resume", -1)); // An earlier expiry time does not shorten the lease.
+            assertThat(guard.nextEvent()).isEqualTo("serving");
+            assertThat(guard.isQuietFor(SHORT_LEASE_MILLIS + 500)).isTrue();
+            assertThat(hasVirtualIp()).isTrue();
+            assertThat(guard.childIsStopped()).isFalse();
+
+            guard.expireLease();
+            guard.awaitChildStopped();
+            assertThat(hasVirtualIp()).isFalse();
+        }
+    }
+
     @Test
     void leaseExpiryStopsChildWhileMainLoopIsBlockedInKernel() throws Exception {
         try (Guard guard = Guard.startWithBlockedKernel(network, 2, SLEEP)) {
@@ -192,6 +213,17 @@ class GuardIT extends GuardFixture {
             guard.send("kill", Guard.leaseCommand("lease", LONG_LEASE_MILLIS));
             assertThat(guard.nextEvent()).isEqualTo("killed");
             assertThat(hasVirtualIp()).isFalse();
+            assertThat(guard.nextEvent()).isEqualTo("exited signal 9");
+        }
+    }
+
+    @Test
+    void ignoresLateResumeAfterKillOfSuspendedChild() throws Exception {
+        try (Guard guard = Guard.start(network, SLEEP)) {
+            guard.serve(LONG_LEASE_MILLIS);
+            guard.expireLease();
+            guard.send("kill", Guard.leaseCommand("resume", LONG_LEASE_MILLIS));
+            assertThat(guard.nextEvent()).isEqualTo("killed");
             assertThat(guard.nextEvent()).isEqualTo("exited signal 9");
         }
     }
