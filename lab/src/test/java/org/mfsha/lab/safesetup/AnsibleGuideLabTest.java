@@ -47,8 +47,7 @@ class AnsibleGuideLabTest {
     @AfterEach
     void shutDownHosts() throws Exception {
         if (hosts != null) {
-            hosts.saveLogs();
-            hosts.close();
+            hosts.saveLogsAndClose();
         }
     }
 

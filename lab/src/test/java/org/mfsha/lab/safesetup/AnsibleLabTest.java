@@ -104,8 +104,7 @@ class AnsibleLabTest {
     @AfterEach
     void shutDownHosts() throws Exception {
         if (hosts != null) {
-            hosts.saveLogs();
-            hosts.close();
+            hosts.saveLogsAndClose();
         }
     }
 

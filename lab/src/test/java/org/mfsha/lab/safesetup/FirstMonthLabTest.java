@@ -85,8 +85,7 @@ class FirstMonthLabTest {
     @AfterEach
     void shutDownHosts() throws Exception {
         if (hosts != null) {
-            hosts.saveLogs();
-            hosts.close();
+            hosts.saveLogsAndClose();
         }
     }
 

@@ -118,8 +118,7 @@ class GuideLabTest {
     @AfterEach
     void shutDownHosts() throws Exception {
         if (hosts != null) {
-            hosts.saveLogs();
-            hosts.close();
+            hosts.saveLogsAndClose();
         }
     }
 

@@ -233,8 +233,17 @@ final class Hosts implements AutoCloseable {
         Files.writeString(machine("m2").file("/var/lib/mfs/metadata.mfs.back"), "MFSM 2.0 of years ago");
     }
 
+    /** Saves the hosts' logs, and shuts the hosts down even if that fails. */
+    void saveLogsAndClose() throws IOException, InterruptedException {
+        try {
+            saveLogs();
+        } finally {
+            close();
+        }
+    }
+
     /** Saves the agents' logs in a new directory {@code build/guide-logs/PID-*}, which no later test replaces. */
-    void saveLogs() throws IOException, InterruptedException {
+    private void saveLogs() throws IOException, InterruptedException {
         String pid = Long.toString(ProcessHandle.current().pid());
         Path all = Files.createDirectories(Path.of(System.getProperty("mfsha.root"), "build/guide-logs"));
         Path directory = Files.createTempDirectory(all, pid + "-");

@@ -80,8 +80,7 @@ class SetupLabTest {
     @AfterEach
     void shutDownHosts() throws Exception {
         if (hosts != null) {
-            hosts.saveLogs();
-            hosts.close();
+            hosts.saveLogsAndClose();
         }
     }
 

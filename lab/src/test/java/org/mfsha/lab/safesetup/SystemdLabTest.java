@@ -86,8 +86,7 @@ class SystemdLabTest {
             client.close();
         }
         if (hosts != null) {
-            hosts.saveLogs();
-            hosts.close();
+            hosts.saveLogsAndClose();
         }
     }
 

@@ -58,8 +58,7 @@ abstract class UpgradeTests {
             workload.close();
         }
         if (hosts != null) {
-            hosts.saveLogs();
-            hosts.close();
+            hosts.saveLogsAndClose();
         }
     }
 
