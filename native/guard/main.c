@@ -207,7 +207,7 @@ static void serve(struct guard *guard, int64_t lease) {
 }
 
 static void extend(struct guard *guard, int64_t lease) {
-    if (guard->suspended || guard->killed) {
+    if (guard->suspended) {
         return; /* sent before the agent learned of that; only "resume" continues mfsmaster */
     }
     if (guard->lease == 0) {
@@ -231,11 +231,11 @@ static void shorten(struct guard *guard, int64_t lease) {
 }
 
 /*
- * The agent sends "resume" when it has regained the lease, and also in reply to each suspension that the guard reports.
- * An earlier command may therefore have resumed or killed mfsmaster already.
+ * The agent sends "resume" when it regains the lease, and also if it holds a lease when it reads "suspended lease". An
+ * earlier "resume" may therefore have continued mfsmaster already.
  */
 static void resume(struct guard *guard, int64_t lease) {
-    if (!guard->suspended || guard->killed) {
+    if (!guard->suspended) {
         extend(guard, lease);
     } else if (acquire_address(guard, lease)) {
         guard->suspended = false;
@@ -293,7 +293,7 @@ static void execute(struct guard *guard, char *line) {
         send_event("error unknown command");
     } else if (!parse_number(space + 1, &nanos) || nanos == 0) {
         send_event("error invalid time argument");
-    } else {
+    } else if (!guard->killed) { /* a command that follows the kill must not bring the virtual IP back */
         handler(guard, nanos);
     }
 }

@@ -119,7 +119,7 @@ class GuardIT extends GuardFixture {
         }
     }
 
-    /** The agent sends one resume when the lease is renewed, and another for each suspension that the guard reports. */
+    /** The agent sends a resume when it regains the lease, and another if it then reads the report of the expiry. */
     @Test
     void repeatedResumeOnlyExtendsLease() throws Exception {
         try (Guard guard = Guard.start(network, SLEEP)) {
@@ -206,11 +206,12 @@ class GuardIT extends GuardFixture {
         }
     }
 
-    @Test
-    void acknowledgesKillAfterRemovingVirtualIpAndIgnoresLateRenewal() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"serve", "lease", "shorten", "resume"})
+    void acknowledgesKillAfterRemovingVirtualIpAndIgnoresLateLeaseCommand(String command) throws Exception {
         try (Guard guard = Guard.start(network, SLEEP)) {
             guard.serve(LONG_LEASE_MILLIS);
-            guard.send("kill", Guard.leaseCommand("lease", LONG_LEASE_MILLIS));
+            guard.send("kill", Guard.leaseCommand(command, LONG_LEASE_MILLIS));
             assertThat(guard.nextEvent()).isEqualTo("killed");
             assertThat(hasVirtualIp()).isFalse();
             assertThat(guard.nextEvent()).isEqualTo("exited signal 9");
