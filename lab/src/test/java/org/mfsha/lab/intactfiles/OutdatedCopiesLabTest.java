@@ -100,20 +100,17 @@ class OutdatedCopiesLabTest {
             try (var file = new RandomAccessFile(path.toFile(), "rw")) {
                 file.writeLong(2);
                 file.getFD().sync();
-                long locks = countEntries(site, "WRITE");
-                long unlocks = countEntries(site, "UNLOCK");
-                file.write(new byte[1 << 16]); // The mount sends a full block, and keeps the lock for further data.
-                Await.until("the lock", Cluster.TIMEOUT, () -> countEntries(site, "WRITE") > locks);
-                lab.freeze("client1", ProcessSelector.ALL);
+                Await.until("the end of the first write", Cluster.TIMEOUT, () -> !isWriting(site));
+                freezeClientDuringWrite(site, file);
                 try {
-                    assertThat(countEntries(site, "UNLOCK")).isEqualTo(unlocks);
                     site.awaitRecovery();
                     stopChunkserver(site, "m2");
                     stopChunkserver(site, "m1");
+                    assertThat(isWriting(site)).as("the write is in progress").isTrue();
                 } finally {
                     lab.thaw("client1", ProcessSelector.ALL);
                 }
-                Await.until("the end of the write", Cluster.TIMEOUT, () -> countEntries(site, "UNLOCK") > unlocks);
+                Await.until("the end of the write", Cluster.TIMEOUT, () -> !isWriting(site));
                 site.awaitRecovery();
             }
 
@@ -124,6 +121,23 @@ class OutdatedCopiesLabTest {
                     var file = new RandomAccessFile(fresh.path() + "/images/image0", "r")) {
                 assertThat(countOld(List.of(file.readLong()))).isZero();
             }
+        }
+    }
+
+    /**
+     * Freezes the client while it holds the lock of the file's chunk. A mount releases the lock 0.1 s after a completed
+     * write, but waits 5 s for a chunkserver that does not reply (writedata.c, WORKER_IDLE_TIMEOUT and
+     * CHUNKSERVER_ACTIVITY_TIMEOUT; 4.57.5). One chunkserver is therefore frozen until the client is.
+     */
+    private static void freezeClientDuringWrite(SmallCluster site, RandomAccessFile file) throws Exception {
+        Lab lab = site.lab();
+        lab.freeze("m2", CHUNKSERVER);
+        try {
+            file.write(new byte[1 << 16]); // The mount sends a full block at once.
+            Await.until("the lock", Cluster.TIMEOUT, () -> isWriting(site));
+            lab.freeze("client1", ProcessSelector.ALL);
+        } finally {
+            lab.thaw("m2", CHUNKSERVER);
         }
     }
 
@@ -141,12 +155,11 @@ class OutdatedCopiesLabTest {
                                 && !master.chunkProgress().disconnecting()));
     }
 
-    /** Counts the changelog entries of one operation in the files of the first host, which is the leader. */
-    private static long countEntries(SmallCluster site, String operation) throws IOException {
+    /** Returns whether the last write has not unlocked its chunk, by the changelog of m1, which is the leader. */
+    private static boolean isWriting(SmallCluster site) throws IOException {
         Path changelog = site.lab().host("m1").var("mfsha/replicas/000001/changelog.0.mfs");
-        return Files.readAllLines(changelog).stream()
-                .filter(line -> line.contains("|" + operation + "("))
-                .count();
+        String entries = Files.readString(changelog);
+        return entries.lastIndexOf("|WRITE(") > entries.lastIndexOf("|UNLOCK(");
     }
 
     @Test
