@@ -125,7 +125,7 @@ class FirstMonthLabTest {
         assertThat(shell("m1", "ss -Htnp src 10.77.0.100 dport '<=' :9422"))
                 .doesNotContain("mfsmount", "mfschunkserver");
 
-        run(QUICK_START, QUICK_START.steps("Test a failover", Hosts.TRIO));
+        runWithAnySuccessor(QUICK_START, QUICK_START.steps("Test a failover", Hosts.TRIO), "m2");
         assertThat(shell("m3", "ls -A /mnt/mfs").lines()).containsExactly("app", "existing");
         assertThat(runner.takeNewErrors("m1").lines())
                 .as("only a subprocess of the killed mfsmaster may report an error")
@@ -136,8 +136,11 @@ class FirstMonthLabTest {
         assertHealthy("the quick start");
         assertThat(shell("m1", "pgrep mfsmount")).isEqualTo(mount);
 
-        runFirstBlock("reboot", "Reboot a host");
+        makeLeader("m2");
+        GuideDocument reboot = page("reboot");
+        runWithAnySuccessor(reboot, reboot.section("Reboot a host").getFirst().steps(Hosts.TRIO), "m1");
         assertHealthy("a reboot with step-down");
+        makeLeader("m1");
         for (String leader : List.of("m1", "m2")) {
             assertThat(shell(leader, "journalctl --unit=mfsha")).contains("stats file has been loaded");
         }
@@ -163,7 +166,7 @@ class FirstMonthLabTest {
     }
 
     private void loseAndReplaceLeader() throws Exception {
-        assertThat(hosts.leader().orElseThrow().node()).isEqualTo("m2");
+        makeLeader("m2");
         shell("m2", "systemd-run --service-type=exec -p StandardInput=file:/mnt/mfs/app/m1.log sleep infinity");
         hosts.crash("m2");
         awaitWrites("m1");
@@ -275,6 +278,19 @@ class FirstMonthLabTest {
         assertThat(Files.readString(errors))
                 .as("errors of the application on %s", name)
                 .isEmpty();
+    }
+
+    /** Both standbys are equally suitable, so the one that happens to be ahead becomes the leader. */
+    private void runWithAnySuccessor(GuideDocument document, List<Step> steps, String example) throws Exception {
+        run(document, steps.stream().map(step -> step.withAnyValueFor(example)).toList());
+    }
+
+    /** Moves the leadership to the host that the next event expects as the leader, if another one has taken over. */
+    private void makeLeader(String name) throws Exception {
+        if (!hosts.leader().orElseThrow().node().equals(name)) {
+            shell(name, "mfsha switchover " + name);
+            assertHealthy("a switchover to " + name);
+        }
     }
 
     private void runFirstBlock(String name, String section) throws Exception {

@@ -186,6 +186,14 @@ final class GuideTest {
     }
 
     @Test
+    void exampleValueCanBeLeftOpenWhileTheRestOfItsLineMustMatch() {
+        var step = new Step(1, List.of("m1"), "mfsha status", List.of("Leader:   m2, epoch 3")).withAnyValueFor("m2");
+
+        assertThat(step.firstMissingLine("Leader: m3, epoch 4")).isEmpty();
+        assertThat(step.firstMissingLine("Leader: NONE")).contains(", epoch 3");
+    }
+
+    @Test
     void answersAConfirmationThatFollowsOtherOutput() {
         var step = new Step(1, List.of("m1"), "mfsha init m2", List.of("...", "Changes:", "Continue? [no]: yes"));
 

@@ -36,6 +36,14 @@ record Step(int line, List<String> hosts, String command, List<String> expectedO
         return command.startsWith("make ");
     }
 
+    /** Returns this step with an expected output in which any text may take the place of the given example. */
+    Step withAnyValueFor(String example) {
+        List<String> parts = expectedOutput.stream()
+                .flatMap(Pattern.compile(example, Pattern.LITERAL)::splitAsStream)
+                .toList();
+        return new Step(line, hosts, command, parts);
+    }
+
     /** Returns whether the command has the operator type a name, which it accepts only from a terminal. */
     boolean needsTerminal() {
         return expectedOutput.stream().anyMatch(line -> line.startsWith("Type "));
