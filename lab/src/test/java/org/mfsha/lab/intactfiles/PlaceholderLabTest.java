@@ -50,6 +50,9 @@ class PlaceholderLabTest {
     /** mfsmaster fails a request that has waited this long for a chunk (matoclserv.c, CHUNK_WAIT_TIMEOUT). */
     private static final Duration LOCK_WAIT_TIMEOUT = Duration.ofSeconds(30);
 
+    /** Ends a hang. On a busy machine, hundreds of quick appends together can take longer than one lock wait. */
+    private static final Duration ALL_APPENDS_TIMEOUT = Duration.ofMinutes(4);
+
     /** Covers the rest of one pass of the chunk loop, and two further ones. */
     private static final Duration THREE_LOOPS =
             Cluster.CHUNK_LOOP.multipliedBy(3).plus(Cluster.TIMEOUT);
@@ -86,8 +89,7 @@ class PlaceholderLabTest {
             var stopped = new AtomicBoolean();
             var slowest = new AtomicLong();
             List<Future<?>> appenders = new ArrayList<>();
-            for (String client : List.of("client1", master)) {
-                Path log = lab.mount(client).resolve("log");
+            for (Path log : createSharedLog(lab, master)) {
                 appenders.add(site.submit(() -> append(log, stopped, slowest)));
             }
             long startedAt = System.nanoTime();
@@ -113,6 +115,16 @@ class PlaceholderLabTest {
                 assertThat(site.cluster().log(master)).containsOnlyOnce("chunk replication is enabled");
             }
         }
+    }
+
+    /**
+     * Creates an empty log, and returns its paths on client1 and on another host. If two mounts opened a new file with
+     * {@code O_CREAT} at the same moment, one could fail with {@code EEXIST}.
+     */
+    private static List<Path> createSharedLog(Lab lab, String otherHost) throws Exception {
+        return List.of(
+                Files.createFile(lab.mount("client1").resolve("log")),
+                lab.mount(otherHost).resolve("log"));
     }
 
     private static Path append(Path log, AtomicBoolean stopped, AtomicLong slowestNanos) throws Exception {
@@ -146,11 +158,12 @@ class PlaceholderLabTest {
             site.cluster().awaitProblem(leader, "chunks-endangered");
             var slowest = new AtomicLong();
             List<Future<?>> appenders = new ArrayList<>();
-            for (String client : List.of("client1", leader)) {
-                Path log = lab.mount(client).resolve("log");
+            for (Path log : createSharedLog(lab, leader)) {
                 appenders.add(site.submit(() -> appendAndClose(log, slowest)));
             }
-            SmallCluster.join(appenders);
+            for (Future<?> appender : appenders) {
+                appender.get(ALL_APPENDS_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            }
             System.out.printf("RESULT the slowest append took %.1f s%n", slowest.get() / 1e9);
             assertThat(Duration.ofNanos(slowest.get())).isLessThan(LOCK_WAIT_TIMEOUT);
 
@@ -186,9 +199,9 @@ class PlaceholderLabTest {
     }
 
     private static Path appendAndClose(Path log, AtomicLong slowestNanos) throws IOException {
-        for (int count = 0; count < 200; count++) {
+        for (int count = 0; count < 200 && slowestNanos.get() < LOCK_WAIT_TIMEOUT.toNanos(); count++) {
             long startedAt = System.nanoTime();
-            Files.write(log, new byte[64], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            Files.write(log, new byte[64], StandardOpenOption.APPEND);
             slowestNanos.accumulateAndGet(System.nanoTime() - startedAt, Math::max);
         }
         return log;
