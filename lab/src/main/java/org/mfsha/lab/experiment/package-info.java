@@ -9,7 +9,7 @@
  * benchmarks in the package {@code bench} (mfsha compared with other tools).
  *
  * <p>{@link org.mfsha.lab.experiment.Apps} runs real applications ({@code Application}) instead of the lab's workload.
- * {@link org.mfsha.lab.experiment.WrongReads} runs only the jobs that have a model, on slowed mounts.
+ * {@link org.mfsha.lab.experiment.WrongReads} runs only the mixed jobs and those that have a model.
  *
  * <p>A {@code Fault} can be injected and reverted. {@code FaultKind} lists the faults from which a chaos run generates
  * its {@code Schedule}, with the loss and outage that each may cause. {@code ChaosRun} executes the schedule: it waits

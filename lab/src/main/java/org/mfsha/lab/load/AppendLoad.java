@@ -39,6 +39,8 @@ import org.mfsha.lab.system.Commands;
 final class AppendLoad extends Load {
     private static final Duration INTERVAL = Duration.ofMillis(20);
     private static final Duration QUIET_DELAY = Duration.ofMillis(1500);
+    private static final Duration MIXED_DELAY = Duration.ofMillis(150);
+
     /** More than the ten threads of a mount. */
     private static final int SERVICE_LOGS = 12;
 
@@ -114,6 +116,45 @@ final class AppendLoad extends Load {
             logs.add(new Log(name + "-shared", style, List.of(runner(), other)));
         }
         startWriters(busy ? Duration.ZERO : QUIET_DELAY);
+    }
+
+    /**
+     * Creates the directory and the logs of {@link MixedJobs}, and starts the writers. All mounts append to the first
+     * log. Each also has a private log, which the other mounts open once.
+     */
+    AppendLoad(List<Path> mounts, String directory, LoadBarrier barrier, Consumer<Completion> observer)
+            throws IOException {
+        super(mounts.getFirst(), barrier, observer);
+        Files.createDirectory(runner().resolve(directory));
+        List<OperationRunner> runners = mounts.stream()
+                .map(mount -> new OperationRunner(mount, ledger()))
+                .toList();
+        logs.add(new Log(directory + "/all-shared", Style.OPEN_FSYNC, runners));
+        for (OperationRunner owner : runners) {
+            logs.add(new Log(directory + "/private" + runners.indexOf(owner), Style.OPEN, List.of(owner)));
+        }
+        for (Path mount : mounts) {
+            openEachLog(mount);
+        }
+        startWriters(MIXED_DELAY);
+    }
+
+    /** Opens each log once on a further mount, and returns a load that appends to the first log there. */
+    Load addGuest(Path mount, Consumer<Completion> observer) throws IOException {
+        openEachLog(mount);
+        Load guest = new Load(mount, barrier(), observer) {};
+        Log log = logs.getFirst();
+        var writer = new Writer(log, log.writers.size(), guest.runner());
+        log.writers.add(writer);
+        guest.startWorker(log.name + "-" + writer.number, INTERVAL.plus(MIXED_DELAY), writer::iterate, writer::finish);
+        return guest;
+    }
+
+    /** The mount reports the files as open for some more minutes. */
+    private void openEachLog(Path mount) throws IOException {
+        for (Log log : logs) {
+            FileChannel.open(mount.resolve(log.file().path())).close();
+        }
     }
 
     /** Continues the files of a stopped service through another mount. */

@@ -26,7 +26,7 @@ public final class CachedFile implements AutoCloseable {
      * A mount applies invalidations on a separate thread (extrapackets.c, 4.59.2), so a read can overtake one without
      * any fault. Data that is still old after this time has missed its invalidation.
      */
-    private static final Duration RACE_WINDOW = Duration.ofSeconds(2);
+    static final Duration RACE_WINDOW = Duration.ofSeconds(2);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
     private static final NativeFunction OPEN = NativeFunction.bind("open", INT, POINTER, INT, INT);

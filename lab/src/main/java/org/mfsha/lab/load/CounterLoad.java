@@ -5,15 +5,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.mfsha.lab.load.FileOperation.Kind;
-import org.mfsha.lab.system.Await;
 
 /**
  * Increments counters from several mounts under flock(2), and compares each read with the last acknowledged write.
@@ -26,7 +24,9 @@ public final class CounterLoad extends Load {
      */
     private static final int COUNTERS = 8;
 
-    private final List<Worker> workers = new ArrayList<>();
+    /** The last acknowledged value of each counter, by path. */
+    private final Map<String, AtomicLong> values = new LinkedHashMap<>();
+
     private final List<StaleRead> lasting = new ArrayList<>();
     private long reads;
     private long corrected;
@@ -61,18 +61,31 @@ public final class CounterLoad extends Load {
      */
     public CounterLoad(Map<String, Path> mounts, String directory, Duration maxPause, Consumer<Completion> observer)
             throws IOException {
-        super(mounts.values().iterator().next(), new LoadBarrier(), observer);
+        this(mounts, directory, COUNTERS, maxPause, new LoadBarrier(), observer);
+    }
+
+    CounterLoad(
+            Map<String, Path> mounts,
+            String directory,
+            int counters,
+            Duration maxPause,
+            LoadBarrier barrier,
+            Consumer<Completion> observer)
+            throws IOException {
+        super(mounts.values().iterator().next(), barrier, observer);
         Files.createDirectory(runner().resolve(directory));
-        for (int i = 0; i < COUNTERS; i++) {
+        List<Worker> workers = new ArrayList<>();
+        for (int i = 0; i < counters; i++) {
             String path = directory + "/counter" + i;
             Files.write(runner().resolve(path), new byte[Long.BYTES]);
             var acknowledged = new AtomicLong();
+            values.put(path, acknowledged);
             for (var mount : mounts.entrySet()) {
                 workers.add(new Worker(mount.getKey(), mount.getValue(), path, acknowledged));
             }
         }
         for (Worker worker : workers) {
-            startWorker("counter-" + worker.host, Duration.ZERO, () -> worker.iterate(maxPause), worker::finish);
+            startWorker(worker.path + "-" + worker.host, Duration.ZERO, () -> worker.iterate(maxPause), worker::finish);
         }
     }
 
@@ -82,16 +95,22 @@ public final class CounterLoad extends Load {
      */
     public Reads awaitReads(long afterNanos, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
-        for (Worker worker : workers) {
-            Await.until(
-                    "an increment of " + worker.path + " on " + worker.host,
-                    timeout,
-                    () -> worker.lastStartNanos - afterNanos > 0);
-        }
+        awaitIterations(afterNanos, timeout);
         return takeReads();
     }
 
-    private synchronized Reads takeReads() {
+    /** Compares the counters with what a new mount shows. The load must be paused. */
+    void checkStored(Path newMount, Findings findings) throws IOException {
+        for (var value : values.entrySet()) {
+            try (var file = new CachedFile(newMount.resolve(value.getKey()))) {
+                findings.compareStored(
+                        value.getKey(), file.read(0), value.getValue().get());
+            }
+        }
+    }
+
+    /** Returns the reads since the previous call. */
+    synchronized Reads takeReads() {
         Reads taken = new Reads(reads, corrected, List.copyOf(lasting));
         reads = 0;
         corrected = 0;
@@ -108,9 +127,6 @@ public final class CounterLoad extends Load {
         private final AtomicLong acknowledged;
         private long previousReadNanos = System.nanoTime();
 
-        /** The start of the last iteration that has ended. */
-        private volatile long lastStartNanos = System.nanoTime();
-
         Worker(String host, Path mountPoint, String path, AtomicLong acknowledged) throws IOException {
             this.host = host;
             this.path = path;
@@ -120,8 +136,7 @@ public final class CounterLoad extends Load {
         }
 
         void iterate(Duration maxPause) {
-            LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(maxPause.toNanos() + 1));
-            long startNanos = System.nanoTime();
+            pauseAtRandom(maxPause);
             mount.run(FileOperation.on(Kind.OVERWRITE, path), () -> {
                 file.lock();
                 long expected = acknowledged.get();
@@ -130,7 +145,6 @@ public final class CounterLoad extends Load {
                 acknowledged.set(expected + 1);
             });
             mount.run(FileOperation.on(Kind.UNLOCK, path), file::unlock);
-            lastStartNanos = startNanos;
         }
 
         /** Accepts a higher value, because a write that has failed may still have taken effect. */

@@ -22,7 +22,6 @@ import org.mfsha.lab.system.Parallel;
  * databases are also truncated. Snapshots are so frequent that most writes make mfsmaster duplicate a chunk.
  */
 final class ImageLoad extends Load {
-    private static final int IMAGES = 8;
     private static final int MIN_SNAPSHOTS = 2;
     private static final int MAX_SNAPSHOTS = 10;
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(400);
@@ -46,11 +45,13 @@ final class ImageLoad extends Load {
      * Creates the images in an existing directory, and starts their writers.
      *
      * @param mounts the images are distributed over these; the first must be on the host of the tools
+     * @param count the number of images; half of them are databases
      */
     ImageLoad(
             ClientTools tools,
             List<Path> mounts,
             String directory,
+            int count,
             long seed,
             LoadBarrier barrier,
             Consumer<Completion> observer)
@@ -63,8 +64,8 @@ final class ImageLoad extends Load {
         tools.run("mfssettrashtime", "0", runner().resolve(directory).toString());
         mkdir(directory + "/live");
         SplittableRandom random = new SplittableRandom(seed);
-        for (int i = 0; i < IMAGES; i++) {
-            boolean database = i >= IMAGES / 2;
+        for (int i = 0; i < count; i++) {
+            boolean database = i >= count / 2;
             ImageHistory image = new ImageHistory(directory + "/live/" + (database ? "database" : "disk") + i);
             images.add(image);
             Files.createFile(runner().resolve(image.path()));

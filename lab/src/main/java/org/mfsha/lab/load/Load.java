@@ -11,10 +11,15 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.mfsha.lab.load.FileOperation.Kind;
+import org.mfsha.lab.system.Await;
 
 /**
  * Base class for simulated applications. Runs worker threads that repeat file system operations until the load is
@@ -28,6 +33,10 @@ public abstract class Load implements AutoCloseable {
     private final LoadBarrier barrier;
     private final OperationRunner runner;
     private final List<Thread> threads = new ArrayList<>();
+
+    /** For each thread, the start of its last iteration that has ended. */
+    private final Map<Thread, Long> lastStartNanos = new ConcurrentHashMap<>();
+
     private volatile boolean stopping;
 
     Load(Path mount, LoadBarrier barrier, Consumer<Completion> observer) {
@@ -46,7 +55,7 @@ public abstract class Load implements AutoCloseable {
      */
     @Override
     public final void close() {
-        stopping = true;
+        stop();
         long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
         try {
             for (Thread thread : threads) {
@@ -55,6 +64,37 @@ public abstract class Load implements AutoCloseable {
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Lets each thread end after its current iteration, and returns at once. */
+    final void stop() {
+        stopping = true;
+    }
+
+    /** Returns the threads that have not ended an iteration that began after a {@link System#nanoTime()}. */
+    final List<String> idleSince(long nanos) {
+        return threads.stream()
+                .filter(thread -> lastStartNanos.getOrDefault(thread, nanos) - nanos <= 0)
+                .map(Thread::getName)
+                .toList();
+    }
+
+    /** Waits until no thread is {@linkplain #idleSince idle since} this time. */
+    final void awaitIterations(long afterNanos, Duration timeout)
+            throws IOException, InterruptedException, TimeoutException {
+        List<String> idle = Await.lastValue(timeout, () -> idleSince(afterNanos), List::isEmpty);
+        if (!idle.isEmpty()) {
+            throw new TimeoutException("timed out after " + timeout.toMillis() + " ms waiting for progress of " + idle);
+        }
+    }
+
+    /** Sleeps for a random time up to the limit. */
+    static void pauseAtRandom(Duration limit) {
+        LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(limit.toNanos() + 1));
+    }
+
+    final LoadBarrier barrier() {
+        return barrier;
     }
 
     final OperationRunner runner() {
@@ -120,7 +160,9 @@ public abstract class Load implements AutoCloseable {
     final void startWorker(String name, Duration interval, Runnable iteration, Runnable onStop) {
         threads.add(Thread.ofPlatform().daemon().name(name).start(() -> {
             while (!stopping) {
+                long startNanos = System.nanoTime();
                 barrier.runIteration(iteration);
+                lastStartNanos.put(Thread.currentThread(), startNanos);
                 LockSupport.parkNanos(interval.toNanos());
             }
             onStop.run();

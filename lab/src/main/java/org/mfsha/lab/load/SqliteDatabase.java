@@ -3,7 +3,6 @@ package org.mfsha.lab.load;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,7 +12,6 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.mfsha.lab.load.FileOperation.Kind;
-import org.mfsha.lab.system.Coprocess;
 
 /**
  * Keeps an SQLite database in WAL mode open in Debian's {@code sqlite3}, and runs random transactions, checkpoints and
@@ -24,11 +22,7 @@ final class SqliteDatabase implements Subject {
     private static final int ROWS = 64;
     private static final int MAX_CHANGES_PER_TRANSACTION = 4;
     private static final long MAX_PAUSE_MILLIS = 4000;
-    private static final String END = "end of reply";
     private static final List<String> FILE_SUFFIXES = List.of("", "-wal");
-
-    /** SQLITE_CORRUPT and SQLITE_NOTADB. The program reports its result codes only as text. */
-    private static final List<String> DAMAGE = List.of("malformed", "not a database");
 
     /** The text of a row depends on its version, and fills up to two pages. */
     private static final String TEXT = "replace(hex(zeroblob(version * 37 % 1500)), '00', version || '.')";
@@ -52,7 +46,7 @@ final class SqliteDatabase implements Subject {
     /** These descriptors only serve to drop the page cache. */
     private final List<OpenFile> files = new ArrayList<>();
 
-    private Optional<Coprocess> sqlite = Optional.empty();
+    private Optional<SqliteShell> sqlite = Optional.empty();
     private int transactions;
     private boolean isUsable = true;
 
@@ -65,7 +59,7 @@ final class SqliteDatabase implements Subject {
 
     @Override
     public boolean create() {
-        run(Kind.OVERWRITE, () -> sqlite = Optional.of(open(mount.resolve(path))));
+        run(Kind.OVERWRITE, () -> sqlite = Optional.of(new SqliteShell(mount.resolve(path))));
         execute(
                 Kind.OVERWRITE,
                 "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; CREATE TABLE entry (id INTEGER PRIMARY KEY,"
@@ -78,10 +72,6 @@ final class SqliteDatabase implements Subject {
             }
         });
         return isUsable;
-    }
-
-    private static Coprocess open(Path database) throws IOException {
-        return new Coprocess("sqlite3", "-batch", "-init", "/dev/null", database.toString());
     }
 
     @Override
@@ -141,11 +131,7 @@ final class SqliteDatabase implements Subject {
     private void execute(Kind kind, String sql, List<String> expected) {
         List<String> reply = new ArrayList<>();
         run(kind, () -> {
-            reply.addAll(query(sqlite.orElseThrow(), sql));
-            String text = String.join(" ", reply);
-            if (text.contains("error near line") && DAMAGE.stream().noneMatch(text::contains)) {
-                throw new IOException("sqlite3: " + text);
-            }
+            reply.addAll(sqlite.orElseThrow().execute(sql));
             if (!reply.equals(expected) && !files.isEmpty()) {
                 files.getFirst().requireLiveMount(); // The integrity check reports an unreadable page as damage.
             }
@@ -154,16 +140,6 @@ final class SqliteDatabase implements Subject {
         if (isUsable && !reply.equals(expected)) {
             report(Finding.Kind.WRONG_DATABASES, kind, reply, expected);
         }
-    }
-
-    /** After an error, sqlite3 skips the rest of the line. */
-    private static List<String> query(Coprocess program, String line) throws IOException {
-        program.send(line + "\n.print " + END);
-        List<String> reply = new ArrayList<>();
-        for (String next = program.receive(); !next.equals(END); next = program.receive()) {
-            reply.add(next);
-        }
-        return reply;
     }
 
     private void report(Finding.Kind kind, Kind operation, List<String> reply, List<String> expected) {
@@ -194,12 +170,12 @@ final class SqliteDatabase implements Subject {
     /** Prevents the final checkpoint, which could change the files during {@link #checkStored}. */
     @Override
     public void close() {
-        try (Coprocess program = sqlite.orElse(null)) {
+        try (SqliteShell program = sqlite.orElse(null)) {
             for (OpenFile file : files) {
                 file.close();
             }
             if (program != null) {
-                var _ = query(program, ".dbconfig no_ckpt_on_close on");
+                var _ = program.query(".dbconfig no_ckpt_on_close on");
             }
         } catch (IOException error) {
             LOG.log(Level.DEBUG, "could not close " + path, error); // Each acknowledged transaction was synced.
@@ -209,26 +185,10 @@ final class SqliteDatabase implements Subject {
     /** Checks a local copy, because the connections to a database in WAL mode must all use the same mount. */
     @Override
     public void checkStored(Path newMount) throws IOException {
-        Path directory = Files.createTempDirectory("mfsha-lab");
-        try {
-            for (String suffix : FILE_SUFFIXES) {
-                if (Files.exists(newMount.resolve(path + suffix))) {
-                    Files.copy(newMount.resolve(path + suffix), directory.resolve("copy" + suffix));
-                }
-            }
-            try (Coprocess program = open(directory.resolve("copy"))) {
-                List<String> reply = query(program, CHECK);
-                var _ = query(program, ".open"); // This closes the copy.
-                findings.countComparison();
-                if (!accepted.contains(reply)) {
-                    report(Finding.Kind.WRONG_STORED_FILES, Kind.READ, reply, accepted.getFirst());
-                }
-            }
-        } finally {
-            for (String suffix : List.of("", "-wal", "-shm")) {
-                Files.deleteIfExists(directory.resolve("copy" + suffix));
-            }
-            Files.delete(directory);
+        List<String> reply = SqliteShell.queryCopy(newMount.resolve(path), CHECK);
+        findings.countComparison();
+        if (!accepted.contains(reply)) {
+            report(Finding.Kind.WRONG_STORED_FILES, Kind.READ, reply, accepted.getFirst());
         }
     }
 }

@@ -28,6 +28,7 @@ public final class Workload implements AutoCloseable {
 
     private static final Duration PAUSE_TIMEOUT = Duration.ofMinutes(1);
     private static final int LIVENESS_OPERATIONS = 50;
+    private static final int IMAGES = 8;
 
     private final LoadBarrier barrier = new LoadBarrier();
     private final List<Load> loads = new ArrayList<>();
@@ -115,8 +116,8 @@ public final class Workload implements AutoCloseable {
         }
         LoadBarrier barrier = workload.barrier;
         MixedGoals.createImageDirectory(lab, mounts.getFirst().resolve("images-" + name));
-        ImageLoad images =
-                new ImageLoad(new ClientTools(lab.host("client1")), mounts, "images-" + name, seed, barrier, observer);
+        ImageLoad images = new ImageLoad(
+                new ClientTools(lab.host("client1")), mounts, "images-" + name, IMAGES, seed, barrier, observer);
         workload.loads.add(images);
         workload.checks.add(newMount -> images.check(newMount.orElseThrow()));
         Path first = mounts.getFirst();

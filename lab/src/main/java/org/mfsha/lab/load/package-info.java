@@ -14,6 +14,9 @@
  * storage classes and the trash, and {@code UnrelatedLoad} shows whether a whole mount is blocked.
  * {@code CounterLoad} shows whether a mount reads old data from its cache under a lock.
  *
+ * <p>{@link org.mfsha.lab.load.MixedJobs} runs logs, counters and images on the same mounts as a
+ * {@code SharedDatabaseLoad} and a {@code RewriteLoad}. It shows whether a delay of one job gives another wrong data.
+ *
  * <p>A {@link org.mfsha.lab.load.ModelWorkload} looks for defects that are not yet known. Its {@code ModelLoad}
  * runs one thread for each {@code Subject}: an {@code FsxFile} with its {@code FileModel}, or an
  * {@code SqliteDatabase}. Each result that differs from the model is a {@link org.mfsha.lab.load.Finding}.
