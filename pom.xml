@@ -26,7 +26,7 @@
   </modules>
 
   <properties>
-    <!-- The only place that states the version; see docs/internals/releasing.md. -->
+    <!-- The only place that states the version; see CONTRIBUTING.md. -->
     <revision>0.8.0-SNAPSHOT</revision>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

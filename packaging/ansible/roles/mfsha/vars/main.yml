@@ -3,7 +3,7 @@ mfsha_config_file: /etc/mfs/mfsha.cfg
 # Lists the names of all current and former nodes, which mfsha itself does not record.
 mfsha_names_file: /etc/mfs/mfsha.used-names
 mfsha_package_copy: /var/cache/mfsha{{ mfsha_package | splitext | last }}
-mfsha_lost_disk_guide: /usr/share/doc/mfsha/docs/guide/replace-host.md
+mfsha_lost_disk_guide: '"Replace a host" in /usr/share/doc/mfsha/docs/guide/nodes.md'
 mfsha_used_names: "{{ mfsha_recorded_names + mfsha_member_names }}"
 # Once the running cluster has removed a node, its replacement may have the same name.
 mfsha_is_old_voter: "{{ mfsha_node_name in mfsha_used_names and mfsha_node.entry in mfsha_members }}"

@@ -80,7 +80,7 @@ public final class StatusText {
         }
         lines.add(leaderLine(status));
         if (status.leader().isEmpty() && firstLeaderLine(status).isEmpty()) {
-            lines.add("            see " + Guide.NO_LEADER.path());
+            lines.add("            see " + Guide.NO_LEADER.reference());
         }
         lines.add(virtualIpLine(status));
         if (status.leader().isPresent()) {
@@ -117,7 +117,7 @@ public final class StatusText {
         if (!cause.remedy().isEmpty()) {
             lines.add("    -> " + cause.remedy());
         }
-        lines.add("    see " + cause.id().guide().path());
+        lines.add("    see " + cause.id().guideReference());
         return lines;
     }
 

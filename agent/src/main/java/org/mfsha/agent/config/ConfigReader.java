@@ -102,7 +102,7 @@ public final class ConfigReader {
                     Key.MASTER_CFG,
                     "the ports in " + reloaded.master().cfg()
                             + " have changed, but they cannot be changed while the agent is running",
-                    "revert the change (" + ports + "), or see " + Guide.FIREWALL.path()
+                    "revert the change (" + ports + "), or see " + Guide.FIREWALL.reference()
                             + ResultId.PORTS_CHANGED.tag()));
         }
         if (!problems.isEmpty()) {

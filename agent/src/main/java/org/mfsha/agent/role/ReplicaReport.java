@@ -97,8 +97,8 @@ public final class ReplicaReport {
             return "";
         }
         return scanFailure
-                .map(reason ->
-                        "; " + reason + "; if no other candidate has the metadata, see " + Guide.LAST_RESORT.path())
+                .map(reason -> "; " + reason + "; if no other candidate has the metadata, see "
+                        + Guide.LAST_RESORT.reference())
                 .orElse("");
     }
 

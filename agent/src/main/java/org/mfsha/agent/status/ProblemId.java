@@ -179,6 +179,16 @@ public enum ProblemId {
         return guide;
     }
 
+    /** Returns the heading to read in the page of {@link #guide}, or an empty string for the whole page. */
+    public String guideSection() {
+        return guide.section();
+    }
+
+    /** Formats the installed page and its section for a message. */
+    public String guideReference() {
+        return guide.reference(guideSection());
+    }
+
     /**
      * Returns the problem to list for a node that has a degradation with this cause. A leader that was replaced for
      * being unreachable keeps the cause {@link #VIRTUAL_IP_UNREACHABLE}, so that it does not take over again. That no

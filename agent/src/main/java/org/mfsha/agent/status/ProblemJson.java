@@ -12,6 +12,7 @@ package org.mfsha.agent.status;
  * @param detail its consequence or explanation; may have several lines, or be an empty string
  * @param remedy the action that the operator should take
  * @param guide the path of the installed page that has the procedure for the remedy
+ * @param guideSection the heading of that procedure, or an empty string if it is the whole page
  * @param message the subject, the summary, the detail and the remedy as one text
  */
 public record ProblemJson(
@@ -23,6 +24,7 @@ public record ProblemJson(
         String detail,
         String remedy,
         String guide,
+        String guideSection,
         String message) {
     static ProblemJson of(Problem problem) {
         return new ProblemJson(
@@ -34,6 +36,7 @@ public record ProblemJson(
                 problem.detail(),
                 problem.remedy(),
                 problem.id().guide().path(),
+                problem.id().guideSection(),
                 problem.message());
     }
 }

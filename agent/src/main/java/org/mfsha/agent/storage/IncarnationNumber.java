@@ -43,7 +43,7 @@ public final class IncarnationNumber {
         try {
             return read(dataPath.resolve(FILE));
         } catch (IOException e) {
-            throw new IOException(e.getMessage() + "; see " + Guide.REPLACE_HOST.path(), e);
+            throw new IOException(e.getMessage() + "; see " + Guide.REPLACE_HOST.reference(), e);
         }
     }
 

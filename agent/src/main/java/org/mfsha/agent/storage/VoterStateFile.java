@@ -95,7 +95,7 @@ public final class VoterStateFile {
             throw new IOException(
                     file + ": the voter state file is missing, although this node has run before. The node may have"
                             + " lost a promise and must not vote until it is replaced; see "
-                            + Guide.REPLACE_HOST.path());
+                            + Guide.REPLACE_HOST.reference());
         }
         List<String> text = lines.get();
         if (text.size() < 2 || !text.get(0).equals(HEADER) || !text.get(1).startsWith(PROMISED)) {

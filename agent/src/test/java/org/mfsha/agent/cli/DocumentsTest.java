@@ -22,7 +22,8 @@ import org.mfsha.agent.config.Guide;
 /** Checks that the commands, options and links in the documentation exist. */
 final class DocumentsTest {
     private static final Path ROOT = Path.of(System.getProperty("mfsha.root"));
-    private static final Path GUIDE = Path.of("docs/guide");
+    private static final Path DOCS = Path.of("docs");
+    private static final Path GUIDE = DOCS.resolve("guide");
 
     /**
      * Matches an mfsha command in inline code, at the start of a line, or after a prompt, a pipe, another command or
@@ -116,22 +117,32 @@ final class DocumentsTest {
     }
 
     @Test
-    void pagesThatMessagesNameExist() {
-        assertThat(Guide.values())
-                .allSatisfy(page ->
-                        assertThat(ROOT.resolve(GUIDE).resolve(page.fileName())).isRegularFile());
+    void pagesAndSectionsThatMessagesNameExist() throws Exception {
+        for (Guide guide : Guide.values()) {
+            String page = text(DOCS.resolve(guide.file()));
+            if (!guide.section().isEmpty()) {
+                assertThat(matches(HEADING, page).map(heading -> heading.group(1)))
+                        .contains(guide.section());
+            }
+        }
     }
 
     @Test
-    void indexAndMenuOfTheSiteListEveryPage() throws Exception {
-        Path docs = Path.of("docs");
-        String index = text(docs.resolve("README.md"));
+    void readmeAndMenuOfTheSiteListEveryPage() throws Exception {
+        String index = text(Path.of("README.md"));
         String menu = text(Path.of("mkdocs.yml"));
 
         assertThat(documents())
-                .filteredOn(page -> page.startsWith(docs) && !page.endsWith("docs/README.md"))
-                .allSatisfy(page -> assertThat(index).contains("](" + docs.relativize(page) + ")"))
+                .filteredOn(page -> page.startsWith(DOCS))
+                .allSatisfy(page -> assertThat(index).contains("](" + page + ")"))
                 .allSatisfy(page -> assertThat(menu).contains("- " + page + "\n"));
+    }
+
+    @Test
+    void readmeHasFewerThanAHundredWordsBeforeItsFirstCommand() throws Exception {
+        String readme = text(Path.of("README.md"));
+
+        assertThat(readme.substring(0, readme.indexOf("```")).split("\\s+", -1)).hasSizeLessThan(100);
     }
 
     /** An administrator must not need the internals. The guide only offers the list of rare cases, for audits. */

@@ -43,7 +43,7 @@ final class ReferenceTest {
         page.section("Hooks")
                 .paragraph("Hooks are programs that you install in `HOOKS_PATH/DIRECTORY`. "
                         + "The agent on a candidate runs them with one argument."
-                        + " See [how to use hooks](../guide/hooks.md).")
+                        + " See [how to use hooks](../guide/setup.md#run-hooks-when-the-master-moves).")
                 .subsection("Directories and arguments");
         for (HookType type : HookType.values()) {
             page.item(type.directory() + " " + type.argument(), type.description());
@@ -74,15 +74,15 @@ final class ReferenceTest {
                                     .message()));
         }
         return """
-                # Reference
+            # Reference
 
-                This file is generated from the program, like the manual pages `mfsha(8)` and `mfsha.cfg(5)`. Do not \
-                edit it: `ReferenceTest` regenerates it.
+            This file is generated from the program, like the manual pages `mfsha(8)` and `mfsha.cfg(5)`. Do not \
+            edit it: `ReferenceTest` regenerates it.
 
-                [Commands](#commands), [exit status](#exit-status), [files](#files), [configuration](#configuration), \
-                [JSON output](#json-output), [hooks](#hooks),
-                [metrics](#metrics), [doctor findings](#doctor-findings)
+            [Commands](#commands), [exit status](#exit-status), [files](#files), [configuration](#configuration), \
+            [JSON output](#json-output), [hooks](#hooks),
+            [metrics](#metrics), [doctor findings](#doctor-findings)
 
-                """ + page;
+            """ + page;
     }
 }

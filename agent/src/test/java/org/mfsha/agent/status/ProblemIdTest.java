@@ -55,8 +55,8 @@ final class ProblemIdTest {
                     .containsPattern("Severity:\\*\\* " + severity + "\\.")
                     .contains("**Severity:** " + RecordJson.label(id.severity()))
                     .contains("**Listed on:** " + scope, "**Usual causes:** ", "**Remedy:** ")
-                    .containsPattern("Guide:\\*\\* \\[[^]]+]\\(\\.\\./guide/"
-                            + id.guide().fileName());
+                    .containsPattern(
+                            "Guide:\\*\\* \\[[^]]+]\\(\\.\\./" + id.guide().file());
         }
     }
 

@@ -52,7 +52,7 @@ final class VoterStateFileTest {
         Files.delete(file());
 
         assertThatThrownBy(() -> new VoterStateFile(file()).loadAtStartup(directory))
-                .hasMessageContaining("replace-host.md");
+                .hasMessageContaining("nodes.md (section \"Replace a host\")");
     }
 
     @Test

@@ -336,7 +336,7 @@ class LostChunkCommandsLabTest {
         }
     }
 
-    /** The repair follows docs/guide/unreadable-file.md. */
+    /** The repair follows docs/guide/damaged-files.md. */
     @Test
     @Tag("moosefs")
     @Tag("long")

@@ -38,7 +38,7 @@ final class Prometheus {
     /** Starts Prometheus on a client, and waits until it has scraped all three agents. */
     static Prometheus start(Cluster cluster) throws IOException, InterruptedException, TimeoutException {
         assumeTrue(Files.isExecutable(PROGRAM), "scripts/setup --tests installs " + PROGRAM);
-        String guide = Files.readString(ROOT.resolve("docs/guide/monitor.md"));
+        String guide = Files.readString(ROOT.resolve("docs/guide/monitoring.md"));
         int start = guide.indexOf("scrape_configs:");
         Host host = cluster.lab().host("client1");
         Path directory = Files.createDirectory(host.directory().resolve("prometheus"));

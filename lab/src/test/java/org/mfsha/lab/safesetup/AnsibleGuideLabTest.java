@@ -27,20 +27,20 @@ class AnsibleGuideLabTest {
 
     /** A mount in MooseFS's own notation, a service that would also start without it, and a file with one copy. */
     private static final String INSTALL_APPLICATION = """
-            mkdir -p /mnt/mfs
-            echo 'mfsmaster: /mnt/mfs moosefs _netdev 0 0' >/etc/fstab
-            cat >/etc/systemd/system/app.service <<END
-            [Service]
-            ExecStartPre=sh -c 'echo started | dd of=/mnt/mfs/starts oflag=append conv=notrunc,fsync'
-            ExecStart=sh -c 'exec sleep infinity </mnt/mfs/starts'
-            [Install]
-            WantedBy=multi-user.target
-            END
-            systemctl daemon-reload; systemctl start /mnt/mfs; systemctl enable --now app
-            cd /mnt/mfs
-            mfscreatesclass -M /mnt/mfs -K 1 scratch
-            touch single; mfssetsclass scratch single; echo data >single
-            """;
+        mkdir -p /mnt/mfs
+        echo 'mfsmaster: /mnt/mfs moosefs _netdev 0 0' >/etc/fstab
+        cat >/etc/systemd/system/app.service <<END
+        [Service]
+        ExecStartPre=sh -c 'echo started | dd of=/mnt/mfs/starts oflag=append conv=notrunc,fsync'
+        ExecStart=sh -c 'exec sleep infinity </mnt/mfs/starts'
+        [Install]
+        WantedBy=multi-user.target
+        END
+        systemctl daemon-reload; systemctl start /mnt/mfs; systemctl enable --now app
+        cd /mnt/mfs
+        mfscreatesclass -M /mnt/mfs -K 1 scratch
+        touch single; mfssetsclass scratch single; echo data >single
+        """;
 
     private Hosts hosts;
 
@@ -98,7 +98,11 @@ class AnsibleGuideLabTest {
         Path dropIns = Files.createDirectory(hosts.machine("m1").file("/etc/systemd/system/app.service.d"));
         Files.write(
                 dropIns.resolve("override.conf"),
-                GuideDocument.page("start-at-boot").blocks().getLast().text());
+                GuideDocument.page("setup")
+                        .chapter("Make mounts and services wait for a leader")
+                        .blocks()
+                        .getLast()
+                        .text());
         shell("m1", "echo 'SILENCED_FINDINGS = single-copy' >>/etc/mfs/mfsha.cfg; mfsha reload");
 
         assertThat(attempt("m1", "systemctl daemon-reload; mfsha doctor -v").output())

@@ -35,49 +35,49 @@ class FirstMonthLabTest {
 
     /** Writes files and a log, and records on the local disk what fsync has confirmed, and any error. */
     private static final String INSTALL_APPLICATION = """
-            mkdir -p /mnt/mfs && { ! mountpoint -q /mnt/mfs || umount /mnt/mfs; }
-            echo 'mfsmount /mnt/mfs fuse _netdev 0 0' >/etc/fstab
-            cat >/root/app <<'END'
-            cd /mnt/mfs/app
-            exec 9>>$(hostname).lock
-            flock --nonblock 9 || { echo "$(hostname).lock is locked" >&2; exit 1; }
-            while sleep 0.5; do
-                name=$(hostname)-$(date +%s%N)
-                echo $name | dd of=$name conv=fsync status=none
-                echo $name | dd of=$(hostname).log oflag=append conv=notrunc,fsync status=none
-                echo $name >>/root/confirmed
-            done
-            END
-            cat >/etc/systemd/system/app.service <<END
-            [Service]
-            ExecStart=sh -e /root/app
-            StandardError=append:/root/errors
-            [Install]
-            WantedBy=multi-user.target
-            END
-            systemctl daemon-reload && systemctl start /mnt/mfs && mkdir -p /mnt/mfs/app && systemctl enable --now app
-            """;
+        mkdir -p /mnt/mfs && { ! mountpoint -q /mnt/mfs || umount /mnt/mfs; }
+        echo 'mfsmount /mnt/mfs fuse _netdev 0 0' >/etc/fstab
+        cat >/root/app <<'END'
+        cd /mnt/mfs/app
+        exec 9>>$(hostname).lock
+        flock --nonblock 9 || { echo "$(hostname).lock is locked" >&2; exit 1; }
+        while sleep 0.5; do
+            name=$(hostname)-$(date +%s%N)
+            echo $name | dd of=$name conv=fsync status=none
+            echo $name | dd of=$(hostname).log oflag=append conv=notrunc,fsync status=none
+            echo $name >>/root/confirmed
+        done
+        END
+        cat >/etc/systemd/system/app.service <<END
+        [Service]
+        ExecStart=sh -e /root/app
+        StandardError=append:/root/errors
+        [Install]
+        WantedBy=multi-user.target
+        END
+        systemctl daemon-reload && systemctl start /mnt/mfs && mkdir -p /mnt/mfs/app && systemctl enable --now app
+        """;
 
     /** A new mount has no cache, so it reads what is stored. */
     private static final String LIST_LOSSES = """
-            confirmed=$(cat /root/confirmed); mkdir -p /mnt/new; mfsmount /mnt/new >/dev/null 2>&1; cd /mnt/new/app
-            cat $confirmed | diff - <(echo "$confirmed")
-            grep -avxFf $(hostname).log <<<"$confirmed" || true
-            cd; umount /mnt/new
-            """;
+        confirmed=$(cat /root/confirmed); mkdir -p /mnt/new; mfsmount /mnt/new >/dev/null 2>&1; cd /mnt/new/app
+        cat $confirmed | diff - <(echo "$confirmed")
+        grep -avxFf $(hostname).log <<<"$confirmed" || true
+        cd; umount /mnt/new
+        """;
 
     private static final String REINSTALL = """
-            systemctl disable --now app mfsha
-            mv /var/lib/mfsha /root/old-disk
-            rm /etc/mfs/mfsha.cfg /etc/mfs/mfsha.key /etc/mfs/mfsmaster.cfg /etc/mfs/mfsexports.cfg
-            find /srv/chunks /var/lib/mfs -mindepth 1 -delete
-            """;
+        systemctl disable --now app mfsha
+        mv /var/lib/mfsha /root/old-disk
+        rm /etc/mfs/mfsha.cfg /etc/mfs/mfsha.key /etc/mfs/mfsmaster.cfg /etc/mfs/mfsexports.cfg
+        find /srv/chunks /var/lib/mfs -mindepth 1 -delete
+        """;
 
     private static final String SWAP_DISKS = """
-            systemctl stop mfsha
-            mv /var/lib/mfsha /root/disk; mv /root/old-disk /var/lib/mfsha; mv /root/disk /root/old-disk
-            systemctl start --no-block mfsha
-            """;
+        systemctl stop mfsha
+        mv /var/lib/mfsha /root/disk; mv /root/old-disk /var/lib/mfsha; mv /root/disk /root/old-disk
+        systemctl start --no-block mfsha
+        """;
 
     private Hosts hosts;
     private GuideRunner runner;
@@ -137,7 +137,7 @@ class FirstMonthLabTest {
         assertThat(shell("m1", "pgrep mfsmount")).isEqualTo(mount);
 
         makeLeader("m2");
-        GuideDocument reboot = page("reboot");
+        GuideDocument reboot = page("maintenance");
         runWithAnySuccessor(reboot, reboot.section("Reboot a host").getFirst().steps(Hosts.TRIO), "m1");
         assertHealthy("a reboot with step-down");
         makeLeader("m1");
@@ -147,7 +147,9 @@ class FirstMonthLabTest {
     }
 
     private void makeMountsAndServicesWait() throws Exception {
-        List<CodeBlock> files = page("start-at-boot").blocks();
+        List<CodeBlock> files = page("setup")
+                .chapter("Make mounts and services wait for a leader")
+                .blocks();
         for (String name : Hosts.TRIO) {
             Machine host = hosts.machine(name);
             host.run("mkdir", "/etc/systemd/system/app.service.d");
@@ -179,7 +181,7 @@ class FirstMonthLabTest {
         assertThat(shell("m1", "cat /var/lib/mfsha/peer-sessions")).containsPattern("m2 \\d{13}");
         hosts.awaitReboot("m2", REINSTALL);
         runner.acceptFindings("single-copy"); // The chunks of m2 are lost too.
-        runFirstBlock("replace-host", "Replace a host");
+        runFirstBlock("nodes", "Replace a host");
         shell("m2", "systemctl enable --now app");
         hosts.awaitSteadyState();
         shell("m1", "mfsha switchover m2"); // It must not report the dead mount again.
@@ -212,10 +214,10 @@ class FirstMonthLabTest {
     /** The stored membership has the old addresses, and the pause would last for an hour. */
     private void shutDownAndRenumber() throws Exception {
         shell("m1", "mfsha member prefer m3");
-        GuideDocument renumbering = page("renumber");
+        GuideDocument renumbering = page("networks");
         List<CodeBlock> blocks = renumbering.section("Move the site to other addresses");
         run(renumbering, blocks.get(0).steps(Hosts.TRIO));
-        runFirstBlock("shut-down", "Shut down");
+        runFirstBlock("maintenance", "Shut down");
         run(renumbering, blocks.get(1).steps(Hosts.TRIO));
         shell("m1", "mfsha pause");
         onEveryHost("sed -i 's/10[.]77[.]0[.]/10.78.0./' /etc/hosts /etc/network/interfaces");

@@ -81,6 +81,16 @@ record GuideDocument(String name, List<CodeBlock> blocks) {
                 .toList();
     }
 
+    /** Returns the part of this document under a level-2 heading, which must have a code block. */
+    GuideDocument chapter(String heading) {
+        List<CodeBlock> part =
+                blocks.stream().filter(block -> block.chapter().equals(heading)).toList();
+        if (part.isEmpty()) {
+            throw new IllegalArgumentException(name + " has no code block under \"" + heading + "\"");
+        }
+        return new GuideDocument(name, part);
+    }
+
     /** Returns the blocks between a heading of any level and the next heading, including separate blocks. */
     List<CodeBlock> section(String heading) {
         return blocks.stream().filter(block -> block.section().equals(heading)).toList();

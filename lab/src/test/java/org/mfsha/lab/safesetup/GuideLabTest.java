@@ -33,27 +33,33 @@ import org.mfsha.lab.system.Await;
 @RequiresLab
 @Timeout(1200)
 class GuideLabTest {
-    /** The pages in the order in which they are followed. Each starts from the state that the previous one leaves. */
-    private static final List<String> TOUR = List.of(
-            "new-file-system",
-            "switchover",
-            "reboot",
-            "maintenance",
-            "pause",
-            "change-settings",
-            "cluster-key",
-            "upgrade",
-            "status",
-            "after-takeover",
-            "monitor",
-            "health-checks",
-            "hooks",
-            "repair-standby",
-            "back-up",
-            "host-down",
-            "restore",
-            "replace-host",
-            "report-a-bug");
+    private static final GuideDocument NEW_FILE_SYSTEM = page("setup").chapter("Start with an empty file system");
+    private static final GuideDocument BACK_UP = page("backup").chapter("Back up the metadata");
+    private static final GuideDocument HOST_DOWN = page("troubleshooting").chapter("A host is down");
+    private static final GuideDocument ROLL_BACK = page("backup").chapter("Roll back the metadata");
+    private static final GuideDocument REPLACE_HOST = page("nodes").chapter("Replace a host");
+
+    /** The tasks in the order in which they are followed. Each starts from the state that the previous one leaves. */
+    private static final List<GuideDocument> TOUR = List.of(
+            NEW_FILE_SYSTEM,
+            page("maintenance").chapter("Move the master to another host"),
+            page("maintenance").chapter("Reboot a host"),
+            page("maintenance").chapter("Use maintenance mode"),
+            page("maintenance").chapter("Pause failover during network work"),
+            page("change-settings"),
+            page("nodes").chapter("Change the cluster key"),
+            page("upgrade").chapter("Upgrade mfsha"),
+            page("monitoring").chapter("Read the status"),
+            page("troubleshooting").chapter("Errors and delays after a takeover"),
+            page("monitoring").chapter("Set up alerts"),
+            page("monitoring").chapter("Health checks"),
+            page("setup").chapter("Run hooks when the master moves"),
+            page("troubleshooting").chapter("A standby is not ready"),
+            BACK_UP,
+            HOST_DOWN,
+            ROLL_BACK,
+            REPLACE_HOST,
+            page("report-a-bug"));
 
     private static final GuideDocument QUICK_START = GuideDocument.quickStartWithWitness();
     private static final GuideDocument OPTIONS = GuideDocument.quickStartWithWitness("docs/guide/setup.md");
@@ -68,35 +74,35 @@ class GuideLabTest {
      * snapshot lacks these chunks too. The local copies in /root have the expected content.
      */
     private static final String CREATE_FILES_WITH_SNAPSHOTS = """
-            mkdir -p /mnt/mfs/vm /mnt/mfs/snapshots && cd /mnt/mfs/vm
-            for offset in 0 64 128; do
-                head -c 20000 /dev/urandom | dd of=/root/disk.img bs=1M seek=$offset conv=notrunc status=none
-            done
-            head -c 20000 /dev/urandom >'/root/mail 1.db'
-            cp --sparse=always /root/disk.img '/root/mail 1.db' .
-            mfsmakesnapshot /mnt/mfs/vm /mnt/mfs/snapshots/monday
-            for file in disk.img /root/disk.img; do printf new | dd of=$file conv=notrunc,fsync status=none; done
-            printf lost | dd of=disk.img bs=64M seek=1 conv=notrunc,fsync status=none
-            printf lost | dd of='mail 1.db' conv=notrunc,fsync status=none
-            mfsmakesnapshot /mnt/mfs/vm /mnt/mfs/snapshots/tuesday
-            { mfsfileinfo disk.img | grep 'chunk 1:'; mfsfileinfo 'mail 1.db'; } | grep -oE '[0-9A-F]{16}' >/root/lost
-            """;
+        mkdir -p /mnt/mfs/vm /mnt/mfs/snapshots && cd /mnt/mfs/vm
+        for offset in 0 64 128; do
+            head -c 20000 /dev/urandom | dd of=/root/disk.img bs=1M seek=$offset conv=notrunc status=none
+        done
+        head -c 20000 /dev/urandom >'/root/mail 1.db'
+        cp --sparse=always /root/disk.img '/root/mail 1.db' .
+        mfsmakesnapshot /mnt/mfs/vm /mnt/mfs/snapshots/monday
+        for file in disk.img /root/disk.img; do printf new | dd of=$file conv=notrunc,fsync status=none; done
+        printf lost | dd of=disk.img bs=64M seek=1 conv=notrunc,fsync status=none
+        printf lost | dd of='mail 1.db' conv=notrunc,fsync status=none
+        mfsmakesnapshot /mnt/mfs/vm /mnt/mfs/snapshots/tuesday
+        { mfsfileinfo disk.img | grep 'chunk 1:'; mfsfileinfo 'mail 1.db'; } | grep -oE '[0-9A-F]{16}' >/root/lost
+        """;
 
     /** Copies what a backup job copies, and prints "complete" if that copy alone has the file "archived". */
     private static final String TRY_BACKUP = """
-            rm -rf /root/backup /var/lib/trial && mkdir /root/backup
-            cp /etc/mfs/mfsmaster.cfg /etc/mfs/mfsexports.cfg /root/backup/
-            cp -r /var/lib/mfsha/archive /root/backup/ || exit 0 # The agent has just moved a file.
-            mfsha restore --from /root/backup --latest --into /var/lib/trial || exit 0 # The archive may still be empty.
-            if grep -q archived /var/lib/trial/metadata.mfs; then echo complete; fi
-            """;
+        rm -rf /root/backup /var/lib/trial && mkdir /root/backup
+        cp /etc/mfs/mfsmaster.cfg /etc/mfs/mfsexports.cfg /root/backup/
+        cp -r /var/lib/mfsha/archive /root/backup/ || exit 0 # The agent has just moved a file.
+        mfsha restore --from /root/backup --latest --into /var/lib/trial || exit 0 # The archive may still be empty.
+        if grep -q archived /var/lib/trial/metadata.mfs; then echo complete; fi
+        """;
 
     private static final String REINSTALL = """
-            rm -rf /var/lib/mfsha /root/backup /var/lib/trial /etc/mfs/*.cfg
-            find /var/lib/mfs -mindepth 1 -delete
-            dpkg --purge mfsha
-            ssh root@w1 tar -C /root -c backup | tar -C /root -x
-            """;
+        rm -rf /var/lib/mfsha /root/backup /var/lib/trial /etc/mfs/*.cfg
+        find /var/lib/mfs -mindepth 1 -delete
+        dpkg --purge mfsha
+        ssh root@w1 tar -C /root -c backup | tar -C /root -x
+        """;
 
     private final List<String> failures = new ArrayList<>();
     private Hosts hosts;
@@ -126,39 +132,39 @@ class GuideLabTest {
     void everyCommandInGuideProducesDocumentedOutput() throws Exception {
         var runner = new GuideRunner(hosts);
         run(runner, QUICK_START, "1. Install the package");
-        for (String name : TOUR) {
-            prepare(name, runner);
-            List<Step> steps = follow(runner, name);
-            if (name.equals("new-file-system")) { // It links to this setting, which the doctor recommends.
+        for (GuideDocument task : TOUR) {
+            prepare(task, runner);
+            List<Step> steps = follow(runner, task);
+            if (task.equals(NEW_FILE_SYSTEM)) { // It links to this setting, which the doctor recommends.
                 run(runner, OPTIONS, "Enable fsync on the chunkservers");
             }
             if (!steps.stream().allMatch(GuideRunner::isReadOnly)) {
-                failures.addAll(runner.alarms(name));
+                failures.addAll(
+                        runner.alarms(task.name() + ":" + steps.getFirst().line()));
             }
         }
         addChunkserver(runner);
         assertThat(shell("w1", "ls /mnt/mfs")).isEqualTo("projects");
         assertThat(shell("w1", "mfsha archive list --from /root/mfsha-m1")).contains("Restorable versions");
 
-        follow(runner, "leave");
+        follow(runner, page("nodes").chapter("Return to plain MooseFS"));
 
         assertThat(shell("w1", "ls /mnt/mfs")).isEqualTo("projects");
     }
 
-    /** Runs the commands of a page, except those of separate blocks, and returns them. */
-    private List<Step> follow(GuideRunner runner, String name) throws Exception {
-        GuideDocument page = page(name);
-        List<Step> steps = page.blocks().stream()
+    /** Runs the commands of a task, except those of separate blocks, and returns them. */
+    private List<Step> follow(GuideRunner runner, GuideDocument task) throws Exception {
+        List<Step> steps = task.blocks().stream()
                 .filter(block -> !block.isSeparate())
                 .flatMap(block -> block.steps(Hosts.NAMES).stream())
                 .toList();
-        run(runner, page, steps);
+        run(runner, task, steps);
         return steps;
     }
 
     /** m1 has no chunkserver yet, so it stands for the new host. */
     private void addChunkserver(GuideRunner runner) throws Exception {
-        GuideDocument page = page("add-chunkserver");
+        GuideDocument page = page("nodes");
         for (Step step : stepsOf(page, "Add a chunkserver")) {
             run(runner, page, List.of(new Step(step.line(), List.of("m1"), step.command(), step.expectedOutput())));
         }
@@ -185,20 +191,20 @@ class GuideLabTest {
         shell("w1", CREATE_FILES_WITH_SNAPSHOTS);
         for (String name : List.of("m2", "w1")) {
             shell(name, """
-                    systemctl stop moosefs-chunkserver
-                    for id in $(ssh root@w1 cat /root/lost); do rm /srv/chunks/*/chunk_${id}_*; done
-                    rm -f /srv/chunks/.chunkdb
-                    systemctl start moosefs-chunkserver
-                    """);
+                systemctl stop moosefs-chunkserver
+                for id in $(ssh root@w1 cat /root/lost); do rm /srv/chunks/*/chunk_${id}_*; done
+                rm -f /srv/chunks/.chunkdb
+                systemctl start moosefs-chunkserver
+                """);
         }
         shell("w1", "until mfscheckfile /mnt/mfs/existing | grep -E '2 (full )?copies'; do sleep 0.2; done");
 
-        run(runner, page("unreadable-file"), "Find the affected files");
-        run(runner, page("unreadable-file"), "Recover a file");
+        run(runner, page("damaged-files"), "Find the affected files");
+        run(runner, page("damaged-files"), "Recover a file");
         runner.substitute("vm/disk.img", "vm/'mail 1.db'");
         runner.substitute("monday/disk.img", "monday/'mail 1.db'");
         runner.substitute("skip=1 seek=1", "skip=0 seek=0");
-        GuideDocument page = page("unreadable-file");
+        GuideDocument page = page("damaged-files");
         for (Step step : stepsOf(page, "Recover a file")) {
             run(runner, page, List.of(new Step(step.line(), step.hosts(), step.command(), List.of())));
         }
@@ -210,17 +216,17 @@ class GuideLabTest {
     /** Gives a copy on m2 the checksums and the data of another chunk, which follow a header of 1 KiB. */
     private void replaceWrongCopies(GuideRunner runner) throws Exception {
         shell("w1", """
-                cd /mnt/mfs
-                echo old | dd of=earlier conv=fsync status=none
-                echo new | dd of=overwritten conv=fsync status=none
-                mfsfileinfo earlier overwritten | grep -oE '[0-9A-F]{16}' >/root/pair
-                """);
+            cd /mnt/mfs
+            echo old | dd of=earlier conv=fsync status=none
+            echo new | dd of=overwritten conv=fsync status=none
+            mfsfileinfo earlier overwritten | grep -oE '[0-9A-F]{16}' >/root/pair
+            """);
         shell("m2", """
-                set -- $(ssh root@w1 cat /root/pair)
-                systemctl stop moosefs-chunkserver
-                dd if=$(ls /srv/chunks/*/chunk_$1_*) of=$(ls /srv/chunks/*/chunk_$2_*) bs=1k skip=1 seek=1 conv=notrunc
-                systemctl start moosefs-chunkserver
-                """);
+            set -- $(ssh root@w1 cat /root/pair)
+            systemctl stop moosefs-chunkserver
+            dd if=$(ls /srv/chunks/*/chunk_$1_*) of=$(ls /srv/chunks/*/chunk_$2_*) bs=1k skip=1 seek=1 conv=notrunc
+            systemctl start moosefs-chunkserver
+            """);
         String awaitCopies = "until mfscheckfile /mnt/mfs/%s | grep -E '2 (full )?copies'; do sleep 0.2; done";
         shell("w1", awaitCopies.formatted("overwritten"));
 
@@ -264,7 +270,7 @@ class GuideLabTest {
         Await.until(
                 "the loss of the quorum", Hosts.TIMEOUT, () -> hosts.leader().isEmpty());
 
-        run(runner, page("last-resort"), "Start a plain mfsmaster as the last resort");
+        run(runner, page("no-leader"), "Start a plain mfsmaster as the last resort");
 
         assertMountServes("existing", "only-on-m2");
         shell("m2", "systemctl is-active moosefs-master");
@@ -320,7 +326,7 @@ class GuideLabTest {
         hosts.awaitReboot("m1");
         shell("m1", REINSTALL);
 
-        run(runner, page("restore-from-backup"), "Start a master from the backup");
+        run(runner, page("backup"), "Restore from a backup");
 
         assertThat(shell("w1", "cat /mnt/mfs/archived")).isEqualTo("archived");
         assertMountServes("archived", "existing");
@@ -336,10 +342,10 @@ class GuideLabTest {
 
     private String throughNewMount(String script) throws Exception {
         return shell("w1", """
-                mkdir -p /mnt/new; mfsmount /mnt/new >/dev/null 2>&1; cd /mnt/new
-                %s
-                cd; umount /mnt/new
-                """.formatted(script));
+            mkdir -p /mnt/new; mfsmount /mnt/new >/dev/null 2>&1; cd /mnt/new
+            %s
+            cd; umount /mnt/new
+            """.formatted(script));
     }
 
     private String shell(String host, String script) throws IOException, InterruptedException {
@@ -367,17 +373,17 @@ class GuideLabTest {
         }
     }
 
-    /** Sets up the situation that the given page assumes. */
-    private void prepare(String name, GuideRunner runner) throws Exception {
-        switch (name) {
-            case "back-up" -> runner.substitute("backup:", "root@w1:");
-            case "host-down" -> shell("m2", "systemctl stop mfsha");
-            case "restore" -> {
-                shell("m2", "systemctl start mfsha");
-                runner.substitute("2026-11-25 14:02:59", createAndRemoveDirectory());
-            }
-            case "replace-host" -> run(runner, page(name), "If the host still has its configuration");
-            default -> {}
+    /** Sets up the situation that the given task assumes. */
+    private void prepare(GuideDocument task, GuideRunner runner) throws Exception {
+        if (task.equals(BACK_UP)) {
+            runner.substitute("backup:", "root@w1:");
+        } else if (task.equals(HOST_DOWN)) {
+            shell("m2", "systemctl stop mfsha");
+        } else if (task.equals(ROLL_BACK)) {
+            shell("m2", "systemctl start mfsha");
+            runner.substitute("2026-11-25 14:02:59", createAndRemoveDirectory());
+        } else if (task.equals(REPLACE_HOST)) {
+            run(runner, task, "If the host still has its configuration");
         }
     }
 

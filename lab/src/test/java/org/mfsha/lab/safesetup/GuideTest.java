@@ -25,6 +25,7 @@ final class GuideTest {
     private static final Pattern COMMAND = Pattern.compile(
             "(?:\\S*[#$] .*|(?:mfsha|systemctl|apt|ssh|scp|curl|ip|make|bin/lab|mfsmaster|cp|mv|ln|ucarp) [^=]*)");
     private static final Pattern HEADING = Pattern.compile("### (mfsha .*)");
+    private static final Pattern NAMED_CHAPTER = Pattern.compile("page\\(\"([^\"]+)\"\\)\\s*\\.chapter\\(\"([^\"]+)\"");
     private static final Path ROOT = Path.of(System.getProperty("mfsha.root"));
     private static final GuideDocument QUICK_START = GuideDocument.page("quick-start");
 
@@ -32,7 +33,7 @@ final class GuideTest {
     static List<String> documents() throws IOException {
         try (Stream<Path> pages = Files.list(ROOT.resolve("docs/guide"))) {
             return Stream.concat(
-                            Stream.of("README.md", "docs/reference/host-changes.md", "docs/reference/sizing.md"),
+                            Stream.of("README.md", "docs/reference/host-changes.md", "docs/reference/platforms.md"),
                             pages.map(page -> ROOT.relativize(page).toString()).sorted())
                     .filter(page -> !page.endsWith("containers.md"))
                     .toList();
@@ -103,6 +104,30 @@ final class GuideTest {
                         .map(page -> page.replaceAll("docs/guide/|\\.md", ""))
                         .filter(name -> !tests.contains('"' + name + '"')))
                 .isEmpty();
+    }
+
+    /** The tests name chapters, so a new chapter of a tested page would otherwise be left out. */
+    @Test
+    void everyChapterWithCommandsToRunIsNamedByALabTest() throws Exception {
+        String tests = labTests();
+
+        assertThat(Stream.of("backup", "maintenance", "monitoring", "nodes", "setup", "troubleshooting", "upgrade")
+                        .flatMap(name -> GuideDocument.page(name).blocks().stream())
+                        .filter(block -> block.isRunnable() && !block.isSeparate())
+                        .map(CodeBlock::chapter))
+                .isNotEmpty()
+                .allMatch(chapter -> tests.contains('"' + chapter + '"'));
+    }
+
+    /** Most lab tests run only weekly, so a renamed heading would be noticed late. */
+    @Test
+    void everyChapterThatALabTestNamesExists() throws Exception {
+        assertThat(NAMED_CHAPTER.matcher(labTests()).results())
+                .isNotEmpty()
+                .allSatisfy(
+                        match -> assertThat(GuideDocument.page(match.group(1)).blocks())
+                                .map(CodeBlock::chapter)
+                                .contains(match.group(2)));
     }
 
     @Test

@@ -25,8 +25,8 @@ import org.mfsha.lab.system.Commands;
 @RequiresLab
 @Timeout(900)
 class ReleaseUpgradeLabTest extends UpgradeTests {
-    private static final GuideDocument UPGRADE = GuideDocument.read("docs/guide/upgrade-to-0.7.md");
-    private static final String CHAPTER = "Stop, install and start";
+    private static final GuideDocument UPGRADE = GuideDocument.page("upgrade");
+    private static final String CHAPTER = "Upgrade from a release before 0.7";
 
     /** What the commands of the note have printed on each host. */
     private final Map<String, String> outputs = new HashMap<>();

@@ -26,17 +26,17 @@ class TrashLabTest {
 
     /** Leaves an older version of a file in the trash too. */
     private static final String CREATE_TREE = """
-            umask 077
-            mkdir -p projects/private projects/empty other/projects && cd projects
-            echo old >report && rm report && echo current >report
-            echo secret >'private/a b'
-            echo long >%s
-            echo linked >first && ln first second
-            echo deleted >taken
-            ln -s report symlink && mkfifo pipe
-            echo other >../other/projects/file
-            chown -R 1000 .
-            """.formatted(LONG_NAME);
+        umask 077
+        mkdir -p projects/private projects/empty other/projects && cd projects
+        echo old >report && rm report && echo current >report
+        echo secret >'private/a b'
+        echo long >%s
+        echo linked >first && ln first second
+        echo deleted >taken
+        ln -s report symlink && mkfifo pipe
+        echo other >../other/projects/file
+        chown -R 1000 .
+        """.formatted(LONG_NAME);
 
     @Test
     void guideRestoresLatestFilesOfOneDirectoryWithoutLinksOrPermissionsOfDirectories() throws Exception {
@@ -76,7 +76,7 @@ class TrashLabTest {
     }
 
     private static String guide(Path home, Instant before) {
-        return GuideDocument.page("undelete").blocks().stream()
+        return GuideDocument.page("backup").chapter("Restore files from the trash").blocks().stream()
                 .flatMap(block -> block.text().stream())
                 .collect(Collectors.joining("\n"))
                 .replace("mfsmount", "mfsmount -H " + Lab.VIRTUAL_IP)

@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /**
  * The values in MooseFS's source on which takeovers and recoveries depend, and which no peer can query. They hold for
- * 3.0.117 to 4.59.2. Compare them with each new release, as docs/internals/releasing.md describes.
+ * 3.0.117 to 4.59.2. Compare them with each new release, as CONTRIBUTING.md describes.
  */
 public final class MooseConstants {
     /** The size of a chunk in bytes (MFSCommunication.h, MFSCHUNKSIZE). */

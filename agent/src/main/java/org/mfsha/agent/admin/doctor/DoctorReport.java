@@ -108,7 +108,7 @@ public record DoctorReport(
                         .append(finding.remedy())
                         .append('\n'); // not wrapped, so it can be copied
             }
-            text.append(MARGIN + "see " + finding.id().guide().path() + "\n\n");
+            text.append(MARGIN + "see " + finding.id().guideReference() + "\n\n");
         }
         appendList(text, "Silenced:", silenced.stream().map(DoctorReport::title).toList());
         appendList(text, "Skipped:", notChecked);

@@ -62,7 +62,7 @@ public record MasterConfigCheck(
             findings.add(ProblemId.CONFIG_PROBLEM.local(
                     "the ports in " + cfg + " have changed since the agent on this node was started",
                     "the agent continues to use " + ports,
-                    "revert the change, or see " + Guide.FIREWALL.path()));
+                    "revert the change, or see " + Guide.FIREWALL.reference()));
         }
         if (MasterPorts.changesAtReload(file.get())) {
             findings.add(ProblemId.CONFIG_PROBLEM.local(

@@ -131,7 +131,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
                 + (outdatedFiles.awaitRenamed()
                         ? "were renamed to outdated-*."
                         : "could not be renamed yet; see `mfsha status`.")
-                + "\nChange your backup jobs: see " + Guide.BACK_UP.path();
+                + "\nChange your backup jobs: see " + Guide.BACK_UP.reference();
     }
 
     /**

@@ -67,7 +67,7 @@ public final class FailoverOperation implements Operation<Api.Failover, String> 
         if (end < replica.checkpointVersion()) {
             throw new OperationException(ERROR_PREFIX + ineligible.get().reason()
                     + ", and its checkpoint contains the diverged entries: use another candidate, or see "
-                    + Guide.LAST_RESORT.path());
+                    + Guide.LAST_RESORT.reference());
         }
         Optional<Instant> lastChange = replica.lastEntryTimeSeconds(end).stream()
                 .mapToObj(Instant::ofEpochSecond)

@@ -1,6 +1,6 @@
 /**
  * Tests whether this host provides what a takeover and the next start of the agent need. The requirements are listed
- * in {@code docs/internals/host-requirements.md}.
+ * in {@code ARCHITECTURE.md}, under "Requirements on the host".
  *
  * <p>{@link org.mfsha.agent.admin.requirements.TakeoverCheck} keeps a standby from being hot.
  * {@link org.mfsha.agent.admin.requirements.StartCheck} makes {@code mfsha step-down} fail, and

@@ -105,7 +105,7 @@ public final class ClusterSetup implements AutoCloseable {
         for (String spec : specs) {
             if (config.cluster().node(ClusterInit.nameOf(spec)).isEmpty()) {
                 throw new SetupException("this host already belongs to a cluster. To add " + spec + " to it, see "
-                        + Guide.ADD_NODE.path());
+                        + Guide.ADD_NODE.reference());
             }
         }
         return true;

@@ -35,7 +35,7 @@ public final class SetupReport {
     private static final String PLACEHOLDERS = "\n\nNote: at a small site with MooseFS 4, mfsha registers full"
             + " placeholder chunkservers with port 0, which keep\nMooseFS from accepting outdated copies."
             + " MooseFS's web page counts them as abnormal servers; that needs no action.\nSee "
-            + Guide.MOOSEFS_MONITORING.path();
+            + Guide.MOOSEFS_MONITORING.reference();
 
     private SetupReport() {}
 
@@ -146,7 +146,7 @@ public final class SetupReport {
         }
         steps.add("Make your backup job copy " + config.local().dataPath().resolve("archive") + ". "
                 + config.master().dataPath() + " will not have the current metadata.\nSee "
-                + Guide.BACK_UP.path());
+                + Guide.BACK_UP.reference());
         steps.add("Run `mfsha doctor` on every node, and `mfsha test-failover DIRECTORY` with a directory on MooseFS.");
         return IntStream.range(0, steps.size())
                 .mapToObj(i -> "\n  " + (i + 1) + ". " + steps.get(i).replace("\n", "\n     "))

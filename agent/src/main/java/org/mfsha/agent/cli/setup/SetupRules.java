@@ -38,7 +38,7 @@ final class SetupRules {
         List<String> found = new ArrayList<>();
         if (facts.contains(Fact.NO_SYSTEMD)) {
             found.add("systemd is not running, or has no unit for "
-                    + config.source().file() + ": see " + Guide.SETUP_WITHOUT_SSH.path());
+                    + config.source().file() + ": see " + Guide.SETUP_WITHOUT_SSH.reference());
         }
         if (facts.contains(Fact.WRONG_HOST)) {
             found.add("the host does not have the address of the node "
@@ -58,7 +58,7 @@ final class SetupRules {
         if (first && !runs && facts.contains(Fact.NAME_IS_SERVED)) {
             found.add("a master serves at the name mfsmaster, but not from " + installation + " on this host: run"
                     + " `mfsha init` on its host. To set up a separate file system, see "
-                    + Guide.SETUP_WITHOUT_SSH.path());
+                    + Guide.SETUP_WITHOUT_SSH.reference());
         }
         if (first && facts.contains(Fact.OUTDATED_METADATA)) {
             found.add("the metadata in " + installation + " is outdated, because a cluster has served since it was"

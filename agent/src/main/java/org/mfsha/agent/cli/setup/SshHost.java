@@ -151,7 +151,7 @@ final class SshHost implements SetupHost, AutoCloseable {
             case USAGE_ERROR -> "an older mfsha is installed: install version " + ProgramVersion.get();
             case SSH_FAILED ->
                 "could not log in: make sure that `ssh " + destination + "` works, name another user with --ssh-user,"
-                        + " or see " + Guide.SETUP_WITHOUT_SSH.path();
+                        + " or see " + Guide.SETUP_WITHOUT_SSH.reference();
             default ->
                 "ssh has ended with status " + exitStatus + ": make sure that `ssh "
                         + (login.needsSudo() ? "-t " + destination + " sudo" : destination)

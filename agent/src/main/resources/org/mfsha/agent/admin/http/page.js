@@ -298,7 +298,8 @@ function renderProblems(groups) {
     const effects = consequences.map(problem => "as a result (" + problem.id + "): " + problemHeadline(problem));
     return element("li", {}, element("b", { className: critical ? "critical" : cause.severity }, cause.id),
       " ", ...withCommands(toSentence(problemHeadline(cause))),
-      ...[cause.detail, ...effects, cause.remedy, "see `" + cause.guide + "`"].filter(Boolean)
+      ...[cause.detail, ...effects, cause.remedy,
+        "see `" + cause.guide + "`" + (cause.guideSection ? ` (section "${cause.guideSection}")` : "")].filter(Boolean)
         .map(text => element("p", {}, ...withCommands(toSentence(text)))));
   }));
 }

@@ -40,7 +40,7 @@ public final class CommandsPage {
         describe(root, page);
         return page.section("SEE ALSO")
                 .paragraph("mfsha.cfg(5), mfsmaster(8), mfsmaster.cfg(5), and the "
-                        + "documentation in /usr/share/doc/mfsha/docs, whose README.md lists all pages")
+                        + "documentation in /usr/share/doc/mfsha, whose README.md lists all pages")
                 .toString();
     }
 
