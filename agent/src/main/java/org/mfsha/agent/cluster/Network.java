@@ -242,7 +242,7 @@ public final class Network implements Requester, AutoCloseable {
         if (!listenAddresses.equals(cluster.agentAddresses(cluster.self()))) {
             problems.add(ProblemId.ADDRESSES_CHANGED.local(
                     "its addresses changed to " + cluster.self() + ", but its agent still listens on the old ones",
-                    "run `mfsha step-down && systemctl restart mfsha` on that host"));
+                    "run `mfsha step-down --agent-only && systemctl restart mfsha` on that host"));
         }
         if (keys.all().size() > 1) {
             problems.add(ProblemId.KEY_ROTATION_UNFINISHED.local(

@@ -16,7 +16,7 @@ import org.mfsha.agent.status.ProblemId;
 final class UpgradeDetector {
     private static final Problem REPLACED = ProblemId.AGENT_OUTDATED.local(
             "the mfsha installation has changed, but the agent still runs the old version",
-            "restart it with `mfsha step-down && systemctl restart mfsha`");
+            "restart it with `mfsha step-down --agent-only && systemctl restart mfsha`");
 
     private final Optional<Path> markerFile;
     private final String identity;

@@ -14,7 +14,7 @@ import org.mfsha.lab.fixture.SharedClusterTests;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
-/** Tests with a real Prometheus that the procedures of the operations guide raise no critical alert. */
+/** Tests with a real Prometheus that the procedures of the guide raise no critical alert. */
 @Tag("long")
 final class MaintenanceAlertsLabTest extends SharedClusterTests {
     /** Longer than any outage needs to raise its alert. */

@@ -169,7 +169,7 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
                 .toList();
         requireSpaceInDatagrams(toMemberSet(after));
         return changeMembership(after, node.name(), "at " + node.addresses(), dryRun, progress)
-                + (dryRun ? "" : ". Restart its agent with `mfsha step-down && systemctl restart mfsha`");
+                + (dryRun ? "" : ". Restart its agent with `mfsha step-down --agent-only && systemctl restart mfsha`");
     }
 
     /** Rejects addresses that would make the configuration invalid, so that no agent could restart. */

@@ -183,7 +183,7 @@ public final class SettingsSync {
         current.changesSince(running)
                 .forEach(change -> problems.add(ProblemId.CONFIG_NOT_APPLIED.local(
                         "a setting is not in effect yet: " + change,
-                        "run `mfsha step-down && systemctl restart mfsha` on that host")));
+                        "run `mfsha step-down --agent-only && systemctl restart mfsha` on that host")));
         try {
             SharedSettings.read(file)
                     .changesSince(current)
