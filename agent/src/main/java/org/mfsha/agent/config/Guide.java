@@ -21,6 +21,8 @@ public enum Guide {
     NETWORKS("guide/networks.md", "Redundant networks"),
     NO_LEADER("guide/no-leader.md"),
     PAUSE("guide/maintenance.md", "Pause failover during network work"),
+    /** Has an entry for each problem, which suffices if the remedy needs no procedure. */
+    PROBLEM_LIST("reference/problems.md"),
     PROXMOX("guide/proxmox.md"),
     QUICK_START("guide/quick-start.md"),
     REBOOT("guide/maintenance.md", "Reboot a host"),

@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -18,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.mfsha.agent.config.Guide;
+import org.mfsha.agent.status.ProblemsPage;
 
 /** Checks that the commands, options and links in the documentation exist. */
 final class DocumentsTest {
@@ -107,7 +107,7 @@ final class DocumentsTest {
             boolean exists = Files.exists(ROOT.resolve(target))
                     && (parts.length == 1
                             || matches(HEADING, text(target))
-                                    .map(heading -> anchor(heading.group(1)))
+                                    .map(heading -> ProblemsPage.anchor(heading.group(1)))
                                     .anyMatch(parts[1]::equals));
             if (!exists) {
                 broken.add(link);
@@ -158,12 +158,5 @@ final class DocumentsTest {
             }
         }
         assertThat(links).containsExactly("what-can-i-lose.md: ../internals/rare-cases.md");
-    }
-
-    /** Returns the anchor that GitHub and other Markdown renderers generate for a heading. */
-    private static String anchor(String heading) {
-        return heading.toLowerCase(Locale.ROOT)
-                .replaceAll("[^\\p{L}\\p{N} _-]", "")
-                .replace(' ', '-');
     }
 }

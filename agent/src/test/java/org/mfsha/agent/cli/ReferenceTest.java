@@ -1,7 +1,5 @@
 package org.mfsha.agent.cli;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +11,7 @@ import org.mfsha.agent.admin.http.Metrics;
 import org.mfsha.agent.cli.manual.CommandsPage;
 import org.mfsha.agent.cli.manual.ConfigPage;
 import org.mfsha.agent.cli.manual.Page;
+import org.mfsha.agent.status.GeneratedFile;
 import org.mfsha.agent.status.Severity;
 
 /** Generates docs/reference/manual.md from the program and checks that the committed file is up to date. */
@@ -22,16 +21,7 @@ final class ReferenceTest {
     /** Rewrites the file unless the environment variable CI is set, just as the build reformats the code. */
     @Test
     void referenceMatchesGeneratedText() throws IOException {
-        Path file = ROOT.resolve("docs/reference/manual.md");
-        String current = reference();
-        if (System.getenv("CI") == null && !Files.readString(file).equals(current)) {
-            Files.writeString(file, current);
-        }
-
-        assertThat(file)
-                .as("docs/reference/manual.md is out of date: run this test with the "
-                        + "environment variable CI unset, then commit the file")
-                .hasContent(current);
+        GeneratedFile.assertCurrent(ROOT.resolve("docs/reference/manual.md"), reference());
     }
 
     private static String reference() throws IOException {

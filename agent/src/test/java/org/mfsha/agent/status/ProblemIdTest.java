@@ -6,12 +6,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Locale;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.ResultId;
 import org.mfsha.core.replica.Eligibility.Reason;
 
@@ -20,44 +18,37 @@ final class ProblemIdTest {
     private static final Path ROOT = Path.of(System.getProperty("mfsha.root"));
     private static final Path PAGE = ROOT.resolve("docs/reference/problems.md");
 
-    /** Matches a third-level heading and the text up to the next heading. */
-    private static final Pattern ENTRY = Pattern.compile("(?ms)^### (\\S+)$(.*?)(?=^#|\\z)");
-
-    private static List<MatchResult> entries() throws IOException {
-        return ENTRY.matcher(Files.readString(PAGE)).results().toList();
+    /** Rewrites the page unless the environment variable CI is set, just as the build reformats the code. */
+    @Test
+    void listOfProblemsMatchesGeneratedText() throws IOException {
+        GeneratedFile.assertCurrent(PAGE, ProblemsPage.text());
     }
 
     @Test
-    void documentationHasExactlyOneEntryForEachId() throws IOException {
-        assertThat(entries().stream().map(entry -> entry.group(1)).toList())
-                .containsExactlyInAnyOrderElementsOf(Stream.of(ProblemId.values())
-                        .filter(id -> id.scope() != Scope.DOCTOR)
-                        .map(ProblemId::label)
-                        .toList());
+    void eachProblemHasCausesAndEitherARemedyOrAProcedure() {
+        assertThat(ProblemId.values())
+                .filteredOn(id -> id.scope() != Scope.DOCTOR)
+                .allSatisfy(id -> {
+                    assertThat(id.description()).as(id.label()).contains("\n\nUsual causes: ");
+                    if (id.guide() == Guide.PROBLEM_LIST) {
+                        assertThat(id.description()).as(id.label()).contains("\n\nRemedy: ");
+                    }
+                });
     }
 
     @Test
-    void eachEntryStatesSeverityScopeAndGuideOfTheTableAndCausesAndARemedy() throws IOException {
-        for (MatchResult entry : entries()) {
-            ProblemId id =
-                    ProblemId.valueOf(entry.group(1).toUpperCase(Locale.ROOT).replace('-', '_'));
-            String severity = id.impact() == Impact.MINOR
-                    ? "warning"
-                    : "critical, because [^(]+ \\(`" + RecordJson.label(id.impact()) + "`\\)";
-            String scope = switch (id.scope()) {
-                case LOCAL, DOCTOR -> "each node that detects it.";
-                case SHARED -> "all nodes.";
-                case DEGRADATION -> "all nodes; the affected node is";
-            };
+    void findingsOfTheDoctorDoNotLeadToTheListOfProblemsWhichLacksThem() {
+        assertThat(ProblemId.values())
+                .filteredOn(id -> id.scope() == Scope.DOCTOR)
+                .noneMatch(id -> id.guide() == Guide.PROBLEM_LIST);
+    }
 
-            assertThat(entry.group(2).replaceAll("\\s+", " "))
-                    .as(id.label())
-                    .containsPattern("Severity:\\*\\* " + severity + "\\.")
-                    .contains("**Severity:** " + RecordJson.label(id.severity()))
-                    .contains("**Listed on:** " + scope, "**Usual causes:** ", "**Remedy:** ")
-                    .containsPattern(
-                            "Guide:\\*\\* \\[[^]]+]\\(\\.\\./" + id.guide().file());
-        }
+    @Test
+    void problemLeadsToItsProcedureOrElseToItsOwnEntry() {
+        assertThat(ProblemId.NODE_UNREACHABLE.guideReference())
+                .isEqualTo("/usr/share/doc/mfsha/docs/guide/troubleshooting.md (section \"A host is down\")");
+        assertThat(ProblemId.MASTER_BUSY.guideReference())
+                .isEqualTo("/usr/share/doc/mfsha/docs/reference/problems.md (section \"master-busy\")");
     }
 
     /** A wait for the absence of a misspelled ID would always succeed, and most lab tests run only weekly. */

@@ -16,7 +16,7 @@ import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
-/** Runs the troubleshooting guide's commands for MooseFS's trash, and checks what the guide states about the result. */
+/** Runs the guide's commands for MooseFS's trash, and checks what the guide states about the result. */
 @Tag("long")
 @Tag("moosefs")
 @RequiresLab
