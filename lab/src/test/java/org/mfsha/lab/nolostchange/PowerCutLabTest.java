@@ -27,8 +27,6 @@ import org.mfsha.lab.StoredLog;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.load.Anomaly;
-import org.mfsha.lab.load.Completion;
-import org.mfsha.lab.load.FileOperation;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
@@ -166,7 +164,7 @@ class PowerCutLabTest {
         assertThat(lost)
                 .as(Cluster.SAFETY_VIOLATION + ": lost operations that were not among the last before the cut")
                 .allMatch(loss -> loss.acknowledgedNanos() - (cutNanos - UNSYNCED_NANOS) >= 0
-                        && earliestEntryNanos(loss, workload) - bootNanos < 0);
+                        && loss.writtenNanos() - bootNanos < 0);
         // Operations on lost files may have failed so far. New ones must succeed.
         long verifiedNanos = System.nanoTime();
         try (var fresh = new Workload(
@@ -186,20 +184,6 @@ class PowerCutLabTest {
                 leader,
                 TimeUnit.NANOSECONDS.toMillis(leaderNanos - bootNanos),
                 lost.size());
-    }
-
-    /**
-     * Returns the earliest time at which mfsmaster can have logged a part of a lost operation. The first write to a
-     * file logs the creation of its chunk when it starts. If the cut loses that entry, the write still succeeds after
-     * the boot (rare-cases.md, "A part of a file reads as zeros after its chunk's entry was lost").
-     */
-    private static long earliestEntryNanos(Anomaly loss, Workload workload) {
-        return workload.dataOperations(loss.acknowledgedNanos(), loss.acknowledgedNanos()).stream()
-                .filter(completion -> completion.operation().equals(loss.operation()))
-                .filter(completion -> completion.operation().kind() == FileOperation.Kind.WRITE)
-                .mapToLong(Completion::startNanos)
-                .findAny()
-                .orElse(loss.writtenNanos());
     }
 
     /** Returns the time just before the last candidate lost power. */
