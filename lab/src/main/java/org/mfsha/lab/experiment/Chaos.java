@@ -2,6 +2,7 @@ package org.mfsha.lab.experiment;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,8 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.mfsha.lab.EmulatedMounts;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostDisk.FileSystem;
@@ -23,6 +26,7 @@ import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.Layout;
+import org.mfsha.lab.MooseFs;
 import org.mfsha.lab.SlowPeers;
 import org.mfsha.lab.SlowPeers.Activity;
 import org.mfsha.lab.SmallSite;
@@ -89,6 +93,20 @@ public final class Chaos extends Experiment {
             description = "activities to slow, or none: ${COMPLETION-CANDIDATES} (default: chosen by the seed)")
     private Set<Activity> slow;
 
+    @Option(
+            names = "--cover",
+            description = "inject each kind once that has not passed for these sources; repeat until none remains")
+    private boolean cover;
+
+    @Option(names = "--any-commit", description = "with --cover, also count the rounds of earlier sources")
+    private boolean anyCommit;
+
+    @Option(
+            names = "--rounds",
+            defaultValue = "build/chaos-rounds.jsonl",
+            description = "file that collects the rounds of all runs (default: ${DEFAULT-VALUE})")
+    private Path roundsFile;
+
     /** Runs the chaos test and exits. */
     public static void main(String[] arguments) {
         run(new CommandLine(new Chaos()), arguments);
@@ -97,12 +115,23 @@ public final class Chaos extends Experiment {
     @Override
     public Integer call() throws IOException, InterruptedException {
         long effectiveSeed = seed.orElseGet(() -> ThreadLocalRandom.current().nextLong(1_000_000_000));
-        List<FaultKind> kinds = only.stream()
+        Set<Activity> slowed = slow == null ? SlowPeers.random(effectiveSeed) : slow;
+        List<FaultKind> selected = only.stream()
                 .filter(kind -> !without.contains(kind) && (!external || kind.supportsExternalElection()))
                 .filter(kind -> !plain || kind.supportsPlainMooseFs())
-                .filter(kind -> kind.suits(layout))
                 .sorted()
                 .toList();
+        List<FaultKind> due = cover ? records(effectiveSeed, slowed).coverage().next(selected) : selected;
+        if (cover && due.isEmpty()) {
+            print("%s", records(effectiveSeed, slowed).coverage().describe(selected));
+            return 0;
+        }
+        if (cover && due.stream().noneMatch(kind -> kind.suits(layout))) {
+            layout = layout.isSmall() ? Layout.DEDICATED : Layout.TRIO;
+            print("The remaining kinds need --layout %s.", layout);
+        }
+        List<FaultKind> kinds = due.stream().filter(kind -> kind.suits(layout)).toList();
+        ChaosRecords records = records(effectiveSeed, slowed);
         if (kinds.isEmpty()) {
             print("All kinds of faults are excluded. Check --only, --without, --external, --plain and --layout.");
             return CommandLine.ExitCode.USAGE;
@@ -117,14 +146,13 @@ public final class Chaos extends Experiment {
         }
         Optional<SmallSite> site =
                 layout.isSmall() ? Optional.of(SmallSite.random(layout, effectiveSeed)) : Optional.empty();
-        Schedule general = Schedule.generate(effectiveSeed, (int) Math.ceil(minutes * ROUNDS_PER_MINUTE), kinds);
-        Schedule schedule = layout.isSmall() ? general.withRoundsForSmallSite(layout, kinds) : general;
+        Schedule schedule = schedule(effectiveSeed, kinds);
         Files.createDirectories(output());
         Files.write(
                 output().resolve("schedule.txt"),
                 schedule.rounds().stream().map(Round::toString).toList());
         print("The seed is %d. The fault schedule is in %s.", effectiveSeed, output().resolve("schedule.txt"));
-        site.ifPresent(selected -> print("The seed selects the site --layout %s %s.", layout, selected));
+        site.ifPresent(chosen -> print("The seed selects the site --layout %s %s.", layout, chosen));
         // keepalived needs further firewall rules, and adopts in another way.
         HostProfile profile = external || plain
                 ? HostProfile.PLAIN
@@ -132,7 +160,6 @@ public final class Chaos extends Experiment {
         if (!plain) {
             print("The seed selects the host profile %s and the file system %s.", profile, fileSystem(effectiveSeed));
         }
-        Set<Activity> slowed = slow == null ? SlowPeers.random(effectiveSeed) : slow;
         print("These activities of MooseFS are slowed: %s.", slowed.isEmpty() ? "none" : slowed);
         LabSpec spec = nextCluster()
                 .withHosts(
@@ -164,20 +191,18 @@ public final class Chaos extends Experiment {
                     try (var emulated =
                                     mounts > 0 ? EmulatedMounts.start(lab, mounts, EmulatedMounts.HOLDER_FILES) : null;
                             ChaosRun run = new ChaosRun(lab, output(), effectiveSeed, external)) {
-                        run.run(schedule, runTime, result -> {
-                            results.add(result);
-                            printResult(formatElapsed(startNanos), result);
-                        });
+                        run.run(schedule, runTime, listener(records, results, startNanos));
                         SlowPeers.requireDelays(lab, slowed);
                         if (emulated != null) {
                             emulated.awaitConnected(Duration.ofMillis(OutageBounds.STEADY_STATE_MILLIS));
                         }
                     }
                 });
+        var comparison = plain ? new ChaosRecords.Comparison(List.of(), List.of()) : records.compareWithControl(cover);
         Summary summary = new Summary(
                 Map.of("seed", effectiveSeed, "minutes", minutes),
                 results,
-                failure.stream().toList());
+                Stream.concat(failure.stream(), comparison.failures().stream()).toList());
         print("%n%s", summary.table());
         Map<String, Object> totals = summary.toJson();
         print("Errors by errno: %s", totals.getOrDefault("errors_by_errno", "none"));
@@ -190,6 +215,11 @@ public final class Chaos extends Experiment {
         print(
                 "Results compared with a model: %s",
                 ModelWorkload.Report.summarize(name -> totals.getOrDefault(name, 0)));
+        print("%n%s", Permitted.table(summary.permitted()));
+        comparison.lines().forEach(line -> print("%s", line));
+        if (cover) {
+            print("%n%s", records.coverage().describe(selected));
+        }
         int status;
         if (plain) {
             writeJson(output().resolve("summary.json"), totals);
@@ -202,6 +232,7 @@ public final class Chaos extends Experiment {
         }
         String options = (external ? " --external" : "")
                 + (plain ? " --plain" : "")
+                + (cover ? " --cover --rounds build/repeated-" + effectiveSeed + ".jsonl" : "")
                 + (chunkservers == 2 ? "" : " --chunkservers " + chunkservers)
                 + (mounts == 0 ? "" : " --mounts " + mounts)
                 + (files == 0 ? "" : " --files " + files)
@@ -210,6 +241,49 @@ public final class Chaos extends Experiment {
                         : " --slow " + slow.stream().map(Activity::name).collect(Collectors.joining(",")));
         print("%s", reproductionCommand(effectiveSeed, minutes, layout, kinds, synchronous, options));
         return status;
+    }
+
+    private Schedule schedule(long effectiveSeed, List<FaultKind> kinds) {
+        if (cover) {
+            return Schedule.covering(effectiveSeed, kinds);
+        }
+        Schedule general = Schedule.generate(effectiveSeed, (int) Math.ceil(minutes * ROUNDS_PER_MINUTE), kinds);
+        return layout.isSmall() ? general.withRoundsForSmallSite(layout, kinds) : general;
+    }
+
+    private ChaosRecords records(long effectiveSeed, Set<Activity> slowed) throws IOException, InterruptedException {
+        var version = MooseFs.selected().version();
+        Map<String, Object> shared = new TreeMap<>(Map.of("moosefs", version.toString()));
+        if (!plain) {
+            shared.put("replication", external ? "external" : synchronous);
+        }
+        String sources = Coverage.sources();
+        if (!anyCommit) {
+            shared.put("commit", sources);
+        }
+        return new ChaosRecords(
+                plain ? Control.LOG : new RoundLog(roundsFile),
+                shared,
+                Control.settings(version.major(), slowed.contains(Activity.INVALIDATIONS)),
+                Map.of("commit", sources, "seed", effectiveSeed, "layout", layout.name()));
+    }
+
+    private ChaosRun.Listener listener(ChaosRecords records, List<RoundResult> results, long startNanos) {
+        return new ChaosRun.Listener() {
+            @Override
+            public void accept(RoundResult result) throws IOException {
+                results.add(result);
+                records.add(result);
+                printResult(formatElapsed(startNanos), result);
+            }
+
+            /** A simultaneous run may have covered the kinds meanwhile. */
+            @Override
+            public boolean needs(Round round) throws IOException {
+                Coverage coverage = records.coverage();
+                return !cover || !round.faults().stream().allMatch(planned -> coverage.hasPassed(planned.kind()));
+            }
+        };
     }
 
     /** Prepares the disks and the configuration of a lab that has not been started. */

@@ -15,7 +15,6 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
@@ -32,6 +31,7 @@ import org.mfsha.lab.experiment.Schedule.Round;
 import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.Anomaly;
+import org.mfsha.lab.load.AppendCounts;
 import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.OpenDescriptors;
 import org.mfsha.lab.system.Commands;
@@ -84,18 +84,30 @@ final class ChaosRun implements AutoCloseable {
         this.startNanos = System.nanoTime();
     }
 
+    /** Follows the progress of a run. */
+    interface Listener {
+        /** Receives the result of each round as soon as the round ends. */
+        void accept(RoundResult result) throws IOException;
+
+        /** Returns whether a round that is due must still run. */
+        default boolean needs(Round round) throws IOException {
+            return true;
+        }
+    }
+
     /**
      * Runs the rounds until the schedule is finished, the time has elapsed, a chunk is damaged, or the cluster
      * fails to return to a steady state.
-     *
-     * @param listener receives the result of each round as soon as the round ends
      */
-    void run(Schedule schedule, Duration runTime, Consumer<RoundResult> listener)
+    void run(Schedule schedule, Duration runTime, Listener listener)
             throws IOException, InterruptedException, TimeoutException {
         int number = 0;
         for (Round round : schedule.rounds()) {
             if (System.nanoTime() - startNanos > runTime.toNanos()) {
                 return;
+            }
+            if (!listener.needs(round)) {
+                continue;
             }
             RoundResult result = run(round, number);
             number++;
@@ -113,6 +125,7 @@ final class ChaosRun implements AutoCloseable {
     }
 
     private RoundResult run(Round round, int number) throws IOException, InterruptedException, TimeoutException {
+        long roundNanos = System.nanoTime();
         Topology topology = awaitStartOfRound();
         Instant startedAt = Instant.now();
         TimeUnit.MILLISECONDS.sleep(round.idleMillis()); // random, so that faults are not always back to back
@@ -152,6 +165,7 @@ final class ChaosRun implements AutoCloseable {
                         }
                     }
                 };
+                awaitPreconditions(round);
                 injected.addAll(new FaultInjector(current, whileActive).run(faults));
                 Topology.restoreAllHosts(lab);
                 if (external) {
@@ -168,10 +182,9 @@ final class ChaosRun implements AutoCloseable {
             Topology after = awaitSteadyState();
             Observation observation =
                     observer.observe(injected, System.nanoTime(), topology, after.leader(), killed, roundLosses);
-            long keepalivedMillis = external
-                    ? OutageBounds.KEEPALIVED_MILLIS
-                            * observation.leaderHistory().takeovers().size()
-                    : 0;
+            long faultsAtLeader =
+                    injected.stream().filter(OutageBounds::mayReplaceLeader).count();
+            long keepalivedMillis = external ? OutageBounds.keepalivedMillis(injected) : 0;
             long entries = lab.agents().stream()
                     .flatMap(agent -> agent.nodes().stream())
                     .mapToLong(AgentStatus.Node::positionVersion)
@@ -180,36 +193,30 @@ final class ChaosRun implements AutoCloseable {
             long coldStartMillis = OutageBounds.coldStartMillis(injected, entries);
             long isolationMillis =
                     PrivateNodeNetwork.has(topology.host(Role.LEADER)) ? OutageBounds.isolationMillis(injected) : 0;
-            List<Violation> violations = new ArrayList<>(
-                    lab.spec().bare()
-                            ? InvariantChecker.dataViolations(observation)
-                            : InvariantChecker.violations(
-                                    observation,
-                                    replayMillis + coldStartMillis + keepalivedMillis + isolationMillis,
-                                    hasSharedLock(round, startedAt)));
-            takeovers += observation.leaderHistory().takeovers().size();
-            if (!observation.refusals().isEmpty()) {
-                InvariantChecker.checkRefusals(++roundsWithRefusals, takeovers).ifPresent(violations::add);
+            Verdict verdict = lab.spec().bare()
+                    ? InvariantChecker.checkData(observation)
+                    : InvariantChecker.check(
+                            observation,
+                            replayMillis + coldStartMillis + keepalivedMillis + isolationMillis,
+                            hasSharedLock(round, startedAt),
+                            lab.incidents().stream().filter(incidents::add).toList());
+            takeovers += faultsAtLeader;
+            if (verdict.permitted().containsKey(Permitted.REFUSED_REMOVAL)) {
+                InvariantChecker.checkRefusals(++roundsWithRefusals, takeovers).ifPresent(verdict::reject);
             }
             for (LockedService each : locked) {
-                violations.addAll(each.verifyAndStop(cutsAllNodes(round)));
+                each.verifyAndStop().forEach(verdict::reject);
             }
-            descriptors
-                    .verify()
-                    .violations()
-                    .forEach(detail -> violations.add(new Violation(Rule.IDS_ARE_UNIQUE, detail)));
-            new SurplusCopies(lab)
-                    .verifyAndRemove()
-                    .forEach(detail -> violations.add(new Violation(Rule.COPIES_MATCH_DISKS, detail)));
-            lab.incidents().stream()
-                    .filter(incidents::add)
-                    .filter(line -> !line.contains("No space left on device")) // A full disk is one of the faults.
-                    .forEach(line -> violations.add(new Violation(Rule.NO_INCIDENTS, line)));
+            descriptors.verify().violations().forEach(detail -> verdict.reject(Rule.IDS_ARE_UNIQUE, detail));
+            new SurplusCopies(lab).verifyAndRemove().forEach(detail -> verdict.reject(Rule.COPIES_MATCH_DISKS, detail));
+            AppendCounts appends = observer.takeAppendCounts();
+            verdict.count(Permitted.APPEND_GAPS, appends.holes());
             replayMillis +=
                     OutageBounds.replayMillis(observation); // Added last, so that a round cannot raise its own bound.
             return observation
-                    .result(kinds, description + " -> " + after.leader() + " is the leader", violations)
-                    .with(observer.takeAppendCounts());
+                    .result(kinds, description + " -> " + after.leader() + " is the leader", verdict)
+                    .with(appends)
+                    .with("round_ms", (System.nanoTime() - roundNanos) / 1_000_000);
         } catch (TimeoutException timeout) {
             Violation violation =
                     new Violation(Rule.STEADY_STATE_RETURNS, timeout.getMessage() + describeAgentProblems());
@@ -221,6 +228,20 @@ final class ChaosRun implements AutoCloseable {
                     LoadStats.NONE,
                     List.of(),
                     List.of(violation));
+        }
+    }
+
+    /**
+     * Waits for the state for which {@link Permitted} is written. A cluster that does not reach it fails the round, so
+     * mfsha cannot excuse a loss by reporting that it had no synchronous standby.
+     */
+    private void awaitPreconditions(Round round) throws IOException, InterruptedException, TimeoutException {
+        if (cutsAllNodes(round)) {
+            // The files and locks that the round has just created must be synced, so that the cut cannot undo them.
+            TimeUnit.NANOSECONDS.sleep(OutageBounds.UNSYNCED_WINDOW_NANOS);
+        }
+        if (Replication.of(lab).isSynchronous()) {
+            lab.awaitSynchronous(STEADY_STATE_TIMEOUT);
         }
     }
 
@@ -288,8 +309,7 @@ final class ChaosRun implements AutoCloseable {
     private static final class FaultInjector {
         private final Topology topology;
         private final Fault.FaultAction whileActive;
-        private final boolean synchronous;
-        private final boolean strict;
+        private final Replication replication;
         private final long originNanos;
         private final List<ActiveFault> activeFaults = new ArrayList<>();
         private final List<InjectedFault> injected = new ArrayList<>();
@@ -299,16 +319,7 @@ final class ChaosRun implements AutoCloseable {
         FaultInjector(Topology topology, Fault.FaultAction whileActive) throws IOException {
             this.whileActive = whileActive;
             this.topology = topology;
-            boolean plain = topology.lab().spec().bare();
-            this.synchronous = !plain
-                    && !topology.lab()
-                            .agent(topology.leader())
-                            .status()
-                            .synchronous()
-                            .isEmpty();
-            this.strict = !plain
-                    && Files.readAllLines(topology.lab().host(topology.leader()).etc("mfsha.cfg"))
-                            .contains("SYNCHRONOUS = strict");
+            this.replication = Replication.of(topology.lab());
             this.originNanos = System.nanoTime();
         }
 
@@ -360,8 +371,8 @@ final class ChaosRun implements AutoCloseable {
                     active.startNanos(),
                     active.effectiveNanos(),
                     System.nanoTime(),
-                    synchronous,
-                    strict,
+                    replication,
+                    topology.name(active.planned().kind().role),
                     topology.lab()
                             .chunkserverHosts()
                             .contains(topology.host(active.planned().kind().role)),

@@ -145,6 +145,9 @@ public final class Demo extends Experiment {
         long registered;
         ColdReport cold;
         try (ColdLoad load = ColdLoad.start(lab, files)) {
+            if (step.changesLeader()) {
+                lab.awaitSynchronous(TIMEOUT);
+            }
             // Chunkservers reconnect on whole seconds (masterconn.c), so a fixed offset makes runs comparable.
             TimeUnit.MILLISECONDS.sleep(Math.floorMod(-System.currentTimeMillis(), SECOND_MILLIS));
             fault = DualTimestamp.now();
@@ -163,11 +166,6 @@ public final class Demo extends Experiment {
         Map<String, String> agents = describeAgentUsage(footprintBefore, Footprint.of(lab));
         VerificationOutcome verification = workload.verifyIgnoringHangs(TIMEOUT);
         RecoveryWait.awaitAgent(lab, TIMEOUT);
-        // Replication is asynchronous only if the interposer is inactive, or if the standby has fallen behind.
-        boolean mayLose = step.equals(STEPS.getFirst())
-                && lab.takeoverSince(topology.epoch())
-                        .filter(takeover -> !takeover.hasAllAcked())
-                        .isPresent();
         RoundResult result = RoundResult.of(
                         step.name(),
                         step.name(),
@@ -175,15 +173,11 @@ public final class Demo extends Experiment {
                         verification,
                         workload.metadataStats(fault.nanos(), end),
                         workload.dataStats(fault.nanos(), end),
-                        lost -> mayLose
-                                && fault.nanos() - lost.acknowledgedNanos() < OutageBounds.UNREPLICATED_WINDOW_NANOS)
+                        _ -> false)
                 .with("moosefs", lab.host(after.node()).moosefs().version().toString())
                 .with("agents", agents);
-        if (!mayLose) {
-            result.rejectFalseErrors();
-        }
-        addColdLoadResults(
-                result, cold, cold.since(fault.nanos()).writtenChunksByCopies(topology.host(Role.CLIENT)), mayLose);
+        result.rejectFalseErrors();
+        addColdLoadResults(result, cold, cold.since(fault.nanos()).writtenChunksByCopies(topology.host(Role.CLIENT)));
         lab.takeoverSince(topology.epoch()).ifPresent(takeover -> {
             result.with("takeover_ms", takeover.listeningAtEpochMillis() - fault.epochMillis())
                     .with("phases_micros", takeover.phaseMicros())
@@ -210,8 +204,7 @@ public final class Demo extends Experiment {
     }
 
     /** Adds the results of the cold-file load. */
-    private static void addColdLoadResults(
-            RoundResult result, ColdReport cold, Map<Integer, Long> chunksByCopies, boolean asynchronous) {
+    private static void addColdLoadResults(RoundResult result, ColdReport cold, Map<Integer, Long> chunksByCopies) {
         long errors = cold.errors().values().stream().mapToLong(Long::longValue).sum();
         long written =
                 chunksByCopies.values().stream().mapToLong(Long::longValue).sum();
@@ -225,10 +218,8 @@ public final class Demo extends Experiment {
             if (!operation.finished()) {
                 result.violations().add(new Violation(Rule.OPERATIONS_COMPLETE, name));
             }
-            // Without a synchronous standby, a resent create can fail with EEXIST.
             operation
                     .error()
-                    .filter(error -> !asynchronous || !error.equals("EEXIST"))
                     .ifPresent(error -> result.violations().add(new Violation(Rule.NO_ERRORS, name + ": " + error)));
         }
     }

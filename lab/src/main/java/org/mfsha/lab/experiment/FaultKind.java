@@ -7,7 +7,6 @@ import static org.mfsha.lab.experiment.FaultKind.Loss.AT_FAULT_START;
 import static org.mfsha.lab.experiment.FaultKind.Loss.DURING_FAULT;
 import static org.mfsha.lab.experiment.FaultKind.Loss.NOTHING;
 import static org.mfsha.lab.experiment.FaultKind.Loss.UNREPLICATED;
-import static org.mfsha.lab.experiment.FaultKind.Loss.UNREPLICATED_THEN_UNSYNCED;
 import static org.mfsha.lab.experiment.FaultKind.Loss.UNSYNCED;
 import static org.mfsha.lab.experiment.FaultKind.Outage.HANG;
 import static org.mfsha.lab.experiment.FaultKind.Outage.NONE;
@@ -39,8 +38,8 @@ import org.mfsha.lab.experiment.MovingService.Departure;
 import org.mfsha.lab.experiment.Topology.Role;
 
 /**
- * Lists all kinds of faults, with their target, permitted loss, expected outage and range of durations. Durations are
- * in milliseconds; for comparison, a lease lasts 500 ms and a hang is detected after 3000 ms.
+ * Lists all kinds of faults, with their target, endangered operations, expected outage and range of durations.
+ * Durations are in milliseconds; for comparison, a lease lasts 500 ms and a hang is detected after 3000 ms.
  */
 enum FaultKind {
     MASTER_KILLED(LEADER, false, NOTHING, TAKEOVER, 500, 1500, kill(MFSMASTER)),
@@ -80,7 +79,7 @@ enum FaultKind {
     POWER_CUT(UNSYNCED, PowerFaults::allAtOnce),
     POWER_CUT_IN_TURN(UNSYNCED, PowerFaults::inTurn),
     POWER_CUT_DURING_TAKEOVER(UNSYNCED, PowerFaults::duringTakeover),
-    POWER_CUT_AFTER_TAKEOVER(UNREPLICATED_THEN_UNSYNCED, PowerFaults::afterTakeover),
+    POWER_CUT_AFTER_TAKEOVER(UNREPLICATED, PowerFaults::afterTakeover),
     POWER_CUT_DURING_COMMAND(UNSYNCED, PowerFaults::allDuringCommand),
     /** After a switchover, the host that loses power may be a leader without a synchronous standby. */
     HOST_LOST_DURING_COMMAND(LEADER, true, UNSYNCED, PAUSE_AND_TAKEOVER, 1000, 3000, PowerFaults::oneDuringCommand),
@@ -130,8 +129,8 @@ enum FaultKind {
     QUORUM_LOST(LEADER, true, AT_FAULT_START, PAUSE_AND_TAKEOVER, 12_000, 16_000, _ -> NetworkFaults.quorumLost());
 
     /**
-     * The acknowledged operations that a fault may lose. mfsmaster replies to clients before it replicates an entry, so
-     * the last operations of a leader that becomes unreachable may be lost (docs/internals/safety.md).
+     * The acknowledged operations that a fault endangers while the leader does not wait for a standby. {@link
+     * Permitted} decides under which settings they may be lost.
      */
     enum Loss {
         /** No acknowledged operation may be lost. */
@@ -143,15 +142,10 @@ enum FaultKind {
         AT_FAULT_START,
         /** Like {@link #AT_FAULT_START}, but the leader may be lost at any time during the fault. */
         DURING_FAULT,
-        /**
-         * Nothing may be lost with a synchronous standby. Otherwise like {@link #AT_FAULT_START}, but the leader's disk
-         * may lose the entries too, so that no node can list them.
-         */
+        /** Like {@link #AT_FAULT_START}, but the leader's disk may lose the entries too, so no node can list them. */
         UNREPLICATED,
         /** Operations may be lost that a candidate had not yet fsynced when it lost power. */
-        UNSYNCED,
-        /** Like {@link #UNREPLICATED} for the first power cut, and like {@link #UNSYNCED} for the last. */
-        UNREPLICATED_THEN_UNSYNCED
+        UNSYNCED
     }
 
     /** The way in which a fault may stall metadata operations. */

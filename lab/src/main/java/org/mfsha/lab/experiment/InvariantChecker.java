@@ -4,23 +4,27 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
+import org.mfsha.lab.control.TakeoverInfo;
+import org.mfsha.lab.experiment.FaultKind.Loss;
 import org.mfsha.lab.experiment.Observation.InjectedFault;
 import org.mfsha.lab.experiment.Observation.LeaderHistory;
 import org.mfsha.lab.experiment.Observation.ObservedMasters;
-import org.mfsha.lab.experiment.Observation.SlowOperation;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.Completion;
+import org.mfsha.lab.load.ErrnoNames;
+import org.mfsha.lab.load.FileOperation.Kind;
 import org.mfsha.lab.load.Finding;
-import org.mfsha.lab.load.LoadStats;
-import org.mfsha.lab.load.Workload;
-import org.mfsha.moosefs.takeover.clients.InheritedState;
 
-/** Checks the observations of a round against mfsha's guarantees and returns the violations. */
+/**
+ * Checks the observations of a round against mfsha's guarantees. A finding is a violation unless a case of {@link
+ * Permitted} applies to the injected faults. The agents' reports can only add violations: a permitted loss must be
+ * reported, and a takeover must not admit a loss that is not permitted.
+ */
 final class InvariantChecker {
     /**
      * The errors that an application gets for an inode whose creation was lost with a leader. The client's kernel still
@@ -39,50 +43,36 @@ final class InvariantChecker {
     /** The proxy may refuse requests as possibly resent in one of this many takeovers. */
     private static final int TAKEOVERS_PER_REFUSAL = 20;
 
-    /**
-     * A mount closes its connection after 10 s of silence, which can begin a second before its request (mastercomm.c,
-     * fs_receive_thread, 3.0.117 to 4.59.2).
-     */
-    private static final long RECONNECTION_NANOS = 9_000_000_000L;
+    private static final Set<Kind> REMOVALS = Set.of(Kind.RENAME, Kind.UNLINK, Kind.RMDIR);
 
-    private static final String INBOX_JOB = "inbox-" + Observer.NAME;
+    private static final Map<Finding.Kind, Permitted> COMPARED_WITH_CONTROL = Map.of(
+            Finding.Kind.CORRECTED_SHARED_READS, Permitted.CORRECTED_SHARED_READS,
+            Finding.Kind.LASTING_RESIZED_READS, Permitted.LASTING_RESIZED_READS,
+            Finding.Kind.APPEND_GAPS, Permitted.APPEND_GAPS);
 
-    /** The jobs on the clients that keep writing to their files. No lost mount can have locked these. */
-    private static final Set<String> WRITING_JOBS = Set.of(
-            "images-" + Observer.NAME,
-            "idle-" + Observer.NAME,
-            "appends-" + Observer.NAME,
-            "data-" + Observer.NAME,
-            INBOX_JOB,
-            Observer.COUNTER_JOB);
+    private final Observation observation;
+    private final Verdict verdict = new Verdict();
 
-    private InvariantChecker() {}
+    private InvariantChecker(Observation observation) {
+        this.observation = observation;
+    }
 
     /**
-     * Checks the guarantees that apply under any fault: no acknowledged operation is lost, each lock has only one
-     * holder, and applications get no errors.
+     * Checks an experiment with a single fault: no acknowledged operation is lost, and applications get no errors.
      *
      * @param faultNanos the time of the fault ({@link System#nanoTime()})
      * @param permittedLoss tests whether a loss is permitted. If any loss is, errors that are typical of a lost inode
      *     are permitted too
      */
     static List<Violation> checkGuarantees(
-            long faultNanos,
-            List<Anomaly> missing,
-            List<Anomaly> lockViolations,
-            List<String> errors,
-            Predicate<Anomaly> permittedLoss) {
+            long faultNanos, List<Anomaly> missing, List<String> errors, Predicate<Anomaly> permittedLoss) {
         List<Violation> violations = new ArrayList<>();
         missing.stream()
                 .filter(permittedLoss.negate())
                 .forEach(lost -> violations.add(new Violation(Rule.NO_ACKNOWLEDGED_LOSS, describe(lost, faultNanos))));
-        lockViolations.stream()
-                .filter(permittedLoss.negate())
-                .forEach(lost -> violations.add(new Violation(Rule.LOCKS_ARE_EXCLUSIVE, describe(lost, faultNanos))));
-        boolean hasPermittedLoss =
-                Stream.concat(missing.stream(), lockViolations.stream()).anyMatch(permittedLoss);
+        boolean hasPermittedLoss = missing.stream().anyMatch(permittedLoss);
         errors.stream()
-                .filter(error -> !hasPermittedLoss || LOST_INODE_ERRORS.stream().noneMatch(error::contains))
+                .filter(error -> !hasPermittedLoss || !isLostInodeError(error))
                 .forEach(error -> violations.add(new Violation(Rule.NO_ERRORS, error)));
         return violations;
     }
@@ -93,33 +83,10 @@ final class InvariantChecker {
     }
 
     /**
-     * Returns the lost operations, damaged chunks, stale reads and errors that no guarantee permits. These rules also
-     * apply to plain MooseFS.
-     */
-    static List<Violation> dataViolations(Observation observation) {
-        List<Violation> violations = checkGuarantees(
-                observation.startNanos(),
-                observation.missing(),
-                observation.lockViolations(),
-                observation.jobs().withoutInterruptedSnapshots().failures().stream()
-                        .filter(error -> !observation.refusals().contains(error))
-                        .filter(error -> !(hadTakeover(observation) && RemoteJobs.isOvertakenAppend(error)))
-                        .toList(),
-                lost -> isPermittedLoss(lost, observation));
-        observation.damagedChunks().forEach(chunk -> violations.add(new Violation(Rule.CHUNKS_ARE_INTACT, chunk)));
-        observation.counterReads().lasting().stream()
-                .filter(read -> !mayStayStale(read.host().equals(RemoteJobs.HOST), read.cachedNanos(), observation))
-                .forEach(read -> violations.add(new Violation(Rule.NO_STALE_READS, read.toString())));
-        observation.models().violations().stream()
-                .filter(finding -> !isPermitted(finding, observation))
-                .forEach(finding -> violations.add(new Violation(Rule.RESULTS_MATCH_MODEL, finding.toString())));
-        return violations;
-    }
-
-    /**
      * Checks the frequency of refusals in a run. One more is permitted, because it can occur in the first takeovers.
      *
      * @param rounds the number of rounds so far in which the proxy refused a request as possibly resent
+     * @param takeovers the number of faults so far that may have caused a takeover
      */
     static Optional<Violation> checkRefusals(long rounds, long takeovers) {
         return rounds <= 1 + takeovers / TAKEOVERS_PER_REFUSAL
@@ -130,186 +97,208 @@ final class InvariantChecker {
                                 + TAKEOVERS_PER_REFUSAL));
     }
 
+    /** Checks the losses, chunks, reads and errors of a round. These rules also apply to plain MooseFS. */
+    static Verdict checkData(Observation observation) {
+        var checker = new InvariantChecker(observation);
+        checker.checkData();
+        return checker.verdict;
+    }
+
     /**
-     * Returns all invariant violations in a round of a chaos run. No outage bound applies to the mounts on the
-     * candidates, because faults freeze or isolate their hosts.
+     * Checks all invariants in a round of a chaos run.
      *
      * @param replayMillis the time that an mfsmaster starting from disk needs to replay earlier bulk operations
      * @param hasSharedLock see {@link OrphanedLocks#hasSharedLock}
+     * @param incidents the lines that {@link org.mfsha.lab.Lab#incidents} has gained in this round
      */
-    static List<Violation> violations(Observation observation, long replayMillis, boolean hasSharedLock) {
-        List<Violation> violations = dataViolations(observation);
-        checkSingleMaster(observation, violations);
+    static Verdict check(Observation observation, long replayMillis, boolean hasSharedLock, List<String> incidents) {
+        var checker = new InvariantChecker(observation);
+        checker.checkData();
+        checker.checkSingleMaster();
+        checker.checkFalseErrors();
+        checker.checkAdmittedLosses();
+        incidents.forEach(checker::checkIncident);
+        new OutageChecker(observation, replayMillis, checker.verdict).check(hasSharedLock);
+        checker.verdict.count(Permitted.METALOGGER_RESTART, observation.permits(Permitted.METALOGGER_RESTART) ? 1 : 0);
+        return checker.verdict;
+    }
+
+    private void checkData() {
+        observation.missing().forEach(lost -> checkLoss(lost, Rule.NO_ACKNOWLEDGED_LOSS));
+        observation.lockViolations().forEach(lost -> checkLoss(lost, Rule.LOCKS_ARE_EXCLUSIVE));
+        boolean hasPermittedLoss = !verdict.permitted().isEmpty();
         observation.jobs().errors().stream()
-                .filter(error -> error.outcome() == Completion.Outcome.REPEATED)
-                .filter(error -> !mayLackReplyRecords(observation) && !mayBypassRecovery(error.nanos(), observation))
-                .forEach(error -> violations.add(new Violation(Rule.NO_FALSE_ERRORS, error.message())));
-        boolean hadTakeover = hadTakeover(observation);
-        long metadataMillis = OutageBounds.metadataMillis(observation.faults(), hadTakeover, replayMillis);
-        long dataMillis = OutageBounds.dataMillis(observation.faults(), hadTakeover, replayMillis)
-                + (observation.missing().isEmpty() ? 0 : OutageBounds.LOST_WRITE_END_MILLIS);
-        checkOutage("metadata", observation.metadata(), metadataMillis, violations);
-        checkOutage("data", observation.data(), dataMillis, violations);
-        for (SlowOperation slow : observation.slowDataOperations()) {
-            boolean mayMissWakeUp = slow.completion().operation().path().contains("-shared")
-                    && observation.faults().stream().anyMatch(OutageBounds::mayOrphanChunkLock);
-            long boundMillis = dataMillis
-                    + (slow.hasOrphanedLock() ? OutageBounds.CHUNK_LOCK_MILLIS : 0)
-                    + (mayMissWakeUp ? OutageBounds.MISSED_WAKE_UP_MILLIS : 0);
-            checkBound(
-                    slow.completion().operation() + " took ", slow.completion().nanos(), boundMillis, violations);
-        }
-        checkSlowestOperation(observation.locks(), metadataMillis, violations);
-        boolean hitsNodeWithChunkserver = observation.faults().stream()
-                .anyMatch(fault -> fault.hasChunkserver() && fault.planned().kind().role != Topology.Role.CHUNKSERVER);
-        long cutMillis = OutageBounds.cutMillis(observation.faults());
-        observation.jobs().slowestMillis().forEach((job, millis) -> {
-            String subject = "an operation of the job " + job + " took ";
-            if (job.startsWith(Workload.UNRELATED + "client")) {
-                checkBound(subject, millis * 1_000_000, metadataMillis, violations);
-            } else if (job.equals(Workload.UNRELATED + MovingService.NAME)) {
-                checkBound(subject, millis * 1_000_000, OutageBounds.UNRELATED_MILLIS, violations);
-            } else if (job.equals(Workload.UNRELATED + RemoteJobs.NAME)) {
-                checkBound(subject, millis * 1_000_000, cutMillis + metadataMillis, violations);
-            } else if (cutMillis > 0 && (job.equals(Observer.COUNTER_JOB) || job.endsWith(RemoteJobs.NAME))) {
-                // The cut can lose the reply that grants a chunk lock.
-                checkBound(subject, millis * 1_000_000, dataMillis + OutageBounds.CHUNK_LOCK_MILLIS, violations);
-            } else if (hasSharedLock && WRITING_JOBS.contains(job)) {
-                checkBound(
-                        subject, millis * 1_000_000, dataMillis + InheritedState.MAX_WRITE_SECONDS * 1_000, violations);
-            } else if (hitsNodeWithChunkserver && WRITING_JOBS.contains(job)) {
-                // Only the appends have chunks with several writers.
-                long wakeUpMillis = job.startsWith("appends") ? OutageBounds.MISSED_WAKE_UP_MILLIS : 0;
-                checkBound(subject, millis * 1_000_000, dataMillis + wakeUpMillis, violations);
-            } else if (WRITING_JOBS.contains(job)
-                    && observation.faults().stream().noneMatch(OutageBounds::mayOrphanChunkLock)) {
-                long wakeUpMillis = job.equals(INBOX_JOB) ? 0 : OutageBounds.MISSED_WAKE_UP_MILLIS;
-                checkBound(subject, millis * 1_000_000, dataMillis + wakeUpMillis, violations);
-            }
-        });
-        return violations.stream().distinct().toList(); // A slow operation may also be the slowest of its load.
+                .filter(error -> error.outcome() == Completion.Outcome.FAILED)
+                .forEach(error ->
+                        verdict.judge(permittedError(error, hasPermittedLoss), Rule.NO_ERRORS, error.message()));
+        observation.damagedChunks().forEach(chunk -> verdict.reject(Rule.CHUNKS_ARE_INTACT, chunk));
+        verdict.count(
+                Permitted.CORRECTED_STALE_READS, observation.counterReads().corrected());
+        observation
+                .counterReads()
+                .lasting()
+                .forEach(read -> verdict.judge(
+                        permittedStaleRead(read.host().equals(RemoteJobs.HOST), read.cachedNanos()),
+                        Rule.NO_STALE_READS,
+                        read.toString()));
+        observation
+                .models()
+                .findings()
+                .forEach(finding ->
+                        verdict.judge(permittedFinding(finding), Rule.RESULTS_MATCH_MODEL, finding.toString()));
     }
 
-    /** Only a synchronous standby is sure to have the records, which it keeps in the memory of its agent. */
-    private static boolean mayLackReplyRecords(Observation observation) {
-        return observation.leaderHistory().takeovers().stream().anyMatch(takeover -> !takeover.hasAllAcked())
-                || observation.faults().stream()
-                        .map(fault -> fault.planned().kind())
-                        .anyMatch(kind -> kind.cutsAllNodes() || kind == FaultKind.AGENTS_RESTARTED);
+    private void checkLoss(Anomaly lost, Rule rule) {
+        boolean isUnreported = permittedLoss(lost, _ -> true).isPresent();
+        verdict.judge(
+                reportedLoss(lost),
+                rule,
+                describe(lost, observation.startNanos()) + (isUnreported ? ", and the history denies it" : ""));
     }
 
-    private static boolean hadTakeover(Observation observation) {
-        return !observation.leaderHistory().takeovers().isEmpty();
+    private Optional<Permitted> permittedLoss(Anomaly lost, Predicate<InjectedFault> obligation) {
+        return Permitted.LOSSES.stream()
+                .filter(loss -> observation.faults().stream()
+                        .anyMatch(fault -> LossWindow.covers(loss, fault, lost) && obligation.test(fault)))
+                .findFirst();
     }
 
     /**
-     * A mount misses invalidations if it reconnects without a takeover, as with plain MooseFS. A takeover that may have
-     * lost entries may also have lost the lock or the write.
-     *
-     * @param isRemote whether the mount is on the client that faults cut off
+     * Returns the case that permits a loss, if the history reports it too: a takeover after the operation admits a
+     * loss, and an old leader that has kept its power lists the path.
      */
-    private static boolean mayStayStale(boolean isRemote, long cachedNanos, Observation observation) {
-        boolean stayedConnected = OutageBounds.cutMillis(observation.faults()) > 0 && !isRemote;
-        return (!stayedConnected && mayBypassRecovery(cachedNanos, observation))
-                || observation.leaderHistory().takeovers().stream().anyMatch(takeover -> !takeover.hasAllAcked());
+    private Optional<Permitted> reportedLoss(Anomaly lost) {
+        LeaderHistory history = observation.leaderHistory();
+        Set<String> paths = history.lostPaths();
+        boolean isListed = paths.contains(lost.operation().path())
+                || lost.operation().target().filter(paths::contains).isPresent();
+        boolean isAdmitted =
+                admitsLoss() && lost.writtenNanos() - history.lastListeningNanos() <= OutageBounds.REPLY_LATENCY_NANOS;
+        return permittedLoss(
+                lost,
+                fault -> isAdmitted
+                        && (isListed || fault.kind().loss == Loss.UNREPLICATED || fault.kind().loss == Loss.UNSYNCED));
+    }
+
+    private boolean admitsLoss() {
+        return observation.leaderHistory().takeovers().stream().anyMatch(takeover -> !takeover.hasAllAcked());
+    }
+
+    /** A leader that succeeds itself keeps its own log, so the history shows no possible loss for it. */
+    private void checkAdmittedLosses() {
+        boolean mayLose = observation.faults().stream()
+                .anyMatch(fault ->
+                        Permitted.mayLose(fault) || !fault.replication().isSynchronous());
+        for (TakeoverInfo takeover : observation.leaderHistory().takeovers()) {
+            boolean succeedsItself = takeover.previousLeader().equals(Optional.of(takeover.leader()));
+            if (!mayLose
+                    && !takeover.hasAllAcked()
+                    && !(succeedsItself && takeover.lost().isEmpty())) {
+                verdict.reject(
+                        Rule.TAKEOVERS_ARE_COMPLETE,
+                        takeover.leader() + " in epoch " + takeover.epoch() + " (" + takeover.reason() + ")");
+            }
+        }
+    }
+
+    private Optional<Permitted> permittedError(Completion error, boolean hasPermittedLoss) {
+        boolean isRefusal = REMOVALS.contains(error.operation().kind())
+                && ErrnoNames.in(error.detail()).equals(Optional.of("EIO"))
+                && observation.refusals().contains(error.message());
+        return during(error, Permitted.INTERRUPTED_SNAPSHOT, error.isInterruptedSnapshot())
+                .or(() -> during(error, Permitted.REFUSED_REMOVAL, isRefusal))
+                .or(() -> ifFits(
+                        Permitted.OVERTAKEN_APPEND,
+                        RemoteJobs.isOvertakenAppend(error.message()) && observation.hadExpectedTakeover()))
+                .or(() -> ifFits(Permitted.ERROR_AFTER_LOSS, hasPermittedLoss && isLostInodeError(error.message())));
+    }
+
+    private static boolean isLostInodeError(String error) {
+        return LOST_INODE_ERRORS.stream().anyMatch(error::contains);
+    }
+
+    private void checkFalseErrors() {
+        for (Completion error : observation.jobs().errors()) {
+            if (error.outcome() == Completion.Outcome.REPEATED) {
+                // A takeover that reports a complete log also claims the records, unless no agent has kept running.
+                boolean mayLackRecords =
+                        admitsLoss() || observation.faults().stream().anyMatch(OutageBounds::restartsAllAgents);
+                verdict.judge(
+                        during(error, Permitted.FALSE_ERROR_WITHOUT_RECORD, mayLackRecords)
+                                .or(() -> permittedReconnection(error.nanos())),
+                        Rule.NO_FALSE_ERRORS,
+                        error.message() + ", after " + error.nanos() / 1_000_000 + " ms");
+            }
+        }
     }
 
     /** A lost change explains any later result in its file. A shared file also has the rule of the counters. */
-    private static boolean isPermitted(Finding finding, Observation observation) {
+    private Optional<Permitted> permittedFinding(Finding finding) {
         Anomaly wrong = finding.anomaly();
-        long cachedNanos = wrong.acknowledgedNanos() - wrong.writtenNanos();
-        return isPermittedLoss(wrong, observation)
-                || (finding.kind() == Finding.Kind.LASTING_SHARED_READS
-                        && mayStayStale(false, cachedNanos, observation));
+        return Optional.ofNullable(COMPARED_WITH_CONTROL.get(finding.kind()))
+                .or(() -> reportedLoss(wrong))
+                .or(() -> finding.kind() == Finding.Kind.LASTING_SHARED_READS
+                        ? permittedStaleRead(false, wrong.acknowledgedNanos() - wrong.writtenNanos())
+                        : Optional.empty());
     }
 
-    /** Returns whether a mount that has waited for this time may have reconnected to the same mfsmaster. */
-    private static boolean mayBypassRecovery(long waitedNanos, Observation observation) {
-        boolean hadTakeover = hadTakeover(observation);
-        return observation.faults().stream()
-                .map(fault -> fault.planned().kind().outage)
-                .anyMatch(outage -> outage == FaultKind.Outage.REFUSAL
-                        || (waitedNanos >= RECONNECTION_NANOS
-                                && (!hadTakeover || outage == FaultKind.Outage.PAUSE_AND_TAKEOVER)));
+    /** The first parameter is true for a mount on the client that faults cut off. */
+    private Optional<Permitted> permittedStaleRead(boolean isRemote, long cachedNanos) {
+        boolean stayedConnected = OutageBounds.cutMillis(observation.faults()) > 0 && !isRemote;
+        return ifFits(Permitted.STALE_READ_AFTER_LOSS, admitsLoss())
+                .or(() -> stayedConnected ? Optional.empty() : permittedReconnection(cachedNanos));
     }
 
-    /**
-     * Returns whether the loss of an acknowledged operation is permitted. This requires all of the following: a
-     * takeover did not report that it was lossless, the last leader did not acknowledge the operation, and a fault
-     * explains the loss.
-     */
-    private static boolean isPermittedLoss(Anomaly lost, Observation observation) {
-        LeaderHistory history = observation.leaderHistory();
-        Set<String> names = history.lostPaths();
-        boolean listed = names.contains(lost.operation().path())
-                || lost.operation().target().filter(names::contains).isPresent();
-        return history.takeovers().stream().anyMatch(takeover -> !takeover.hasAllAcked())
-                && lost.writtenNanos() - history.lastListeningNanos() <= OutageBounds.REPLY_LATENCY_NANOS
-                && observation.faults().stream().anyMatch(fault -> explains(fault, lost, listed));
+    /** Returns the case in which a mount that has waited for this time may have reconnected to the same mfsmaster. */
+    private Optional<Permitted> permittedReconnection(long waitedNanos) {
+        boolean hasTimedOut = waitedNanos / 1_000_000 >= OutageBounds.RECONNECTION_MILLIS;
+        boolean keptMaster = observation.leaderHistory().takeovers().isEmpty();
+        return ifFits(Permitted.RESET_CONNECTION, true)
+                .or(() -> ifFits(Permitted.SILENT_CONNECTION, hasTimedOut && keptMaster))
+                .or(() -> ifFits(Permitted.HELD_CONNECTION, hasTimedOut));
     }
 
-    /**
-     * Returns whether the operation is within the fault's loss window.
-     *
-     * @param listed whether the old leader listed the loss when it rejoined, which it must unless it lost power
-     */
-    private static boolean explains(InjectedFault fault, Anomaly lost, boolean listed) {
-        List<Long> cuts = fault.powerOffNanos();
-        return switch (fault.planned().kind().loss) {
-            case NOTHING -> false;
-            case AT_FAULT_START -> listed && isUnreplicated(lost, fault.startNanos(), fault.effectiveNanos());
-            case DURING_FAULT -> listed && isUnreplicated(lost, fault.startNanos(), fault.revertedNanos());
-            case UNREPLICATED -> isUnreplicatedAtFirstCut(lost, fault);
-            case UNSYNCED -> cuts.stream().anyMatch(cut -> isUnsynced(lost, cut));
-            case UNREPLICATED_THEN_UNSYNCED ->
-                isUnreplicatedAtFirstCut(lost, fault) || isUnsynced(lost, cuts.getLast());
-        };
+    private void checkIncident(String line) {
+        boolean isOnFullDisk = line.contains("No space left on device")
+                && observation.faults().stream()
+                        .filter(Permitted.FULL_DISK_EXIT::appliesTo)
+                        .anyMatch(fault -> line.startsWith(fault.host() + ": "));
+        verdict.judge(ifFits(Permitted.FULL_DISK_EXIT, isOnFullDisk), Rule.NO_INCIDENTS, line);
     }
 
-    private static boolean isUnreplicatedAtFirstCut(Anomaly lost, InjectedFault fault) {
-        return !fault.synchronous()
-                && isUnreplicated(
-                        lost, fault.startNanos(), fault.powerOffNanos().getFirst());
+    /** Returns the case if the symptom fits, and if a fault permits it. */
+    private Optional<Permitted> ifFits(Permitted reason, boolean fitsSymptom) {
+        return fitsSymptom && observation.permits(reason) ? Optional.of(reason) : Optional.empty();
     }
 
-    /** The leader became unreachable between the two times, and may have served until its lease expired. */
-    private static boolean isUnreplicated(Anomaly lost, long fromNanos, long untilNanos) {
-        return overlaps(
-                lost, fromNanos - OutageBounds.UNREPLICATED_WINDOW_NANOS, untilNanos + OutageBounds.LAST_LEASE_NANOS);
+    /** Like {@link #ifFits}, but only for an operation that had not ended before the first fault. */
+    private Optional<Permitted> during(Completion operation, Permitted reason, boolean fitsSymptom) {
+        return ifFits(reason, fitsSymptom && operation.endNanos() - observation.startNanos() >= 0);
     }
 
-    private static boolean isUnsynced(Anomaly lost, long cutNanos) {
-        return overlaps(
-                lost, cutNanos - OutageBounds.UNSYNCED_WINDOW_NANOS, cutNanos + OutageBounds.REPLY_LATENCY_NANOS);
-    }
-
-    private static boolean overlaps(Anomaly lost, long fromNanos, long untilNanos) {
-        return lost.acknowledgedNanos() - fromNanos >= 0 && lost.writtenNanos() - untilNanos <= 0;
-    }
-
-    private static void checkSingleMaster(Observation observation, List<Violation> violations) {
+    private void checkSingleMaster() {
         ObservedMasters observed = observation.observedMasters();
         LeaderHistory history = observation.leaderHistory();
-        observed.concurrentMasters().forEach(hosts -> violations.add(new Violation(Rule.SINGLE_MASTER, hosts)));
+        observed.concurrentMasters().forEach(hosts -> verdict.reject(Rule.SINGLE_MASTER, hosts));
         if (!isSubsequence(observed.inCapture(), history.leaders())) {
-            violations.add(new Violation(
+            verdict.reject(
                     Rule.SINGLE_MASTER,
                     "hosts that served according to the packet capture, in order: " + observed.inCapture()
-                            + "; elected leaders, in order: " + history.leaders()));
+                            + "; elected leaders, in order: " + history.leaders());
         }
         // The applications received replies after the round. If the monitor saw none of them, its findings prove
         // nothing.
         if (observed.inCapture().isEmpty() || !observed.inCapture().getLast().equals(history.leader())) {
-            violations.add(new Violation(
+            verdict.reject(
                     Rule.MONITOR_SEES_LEADER,
                     history.leader() + " is the leader, but the packet capture shows these serving hosts, in order: "
-                            + observed.inCapture()));
+                            + observed.inCapture());
         }
         if (!observed.onHosts().contains(history.leader())) {
-            violations.add(new Violation(
+            verdict.reject(
                     Rule.MONITOR_SEES_LEADER,
                     history.leader() + " is the leader, but polling found only these serving hosts: "
-                            + observed.onHosts()));
+                            + observed.onHosts());
         }
     }
 
@@ -329,22 +318,5 @@ final class InvariantChecker {
             }
         }
         return true;
-    }
-
-    private static void checkOutage(String subject, LoadStats stats, long boundMillis, List<Violation> violations) {
-        checkBound(subject + " operations stalled for ", stats.stallNanos(), boundMillis, violations);
-        checkSlowestOperation(stats, boundMillis, violations);
-    }
-
-    private static void checkSlowestOperation(LoadStats stats, long boundMillis, List<Violation> violations) {
-        checkBound(stats.slowestOperation() + " took ", stats.slowestNanos(), boundMillis, violations);
-    }
-
-    private static void checkBound(String subject, long nanos, long boundMillis, List<Violation> violations) {
-        long millis = nanos / 1_000_000;
-        if (millis > boundMillis) {
-            violations.add(new Violation(
-                    Rule.OUTAGE_IS_BOUNDED, subject + millis + " ms, expected at most " + boundMillis + " ms"));
-        }
     }
 }

@@ -33,7 +33,6 @@ final class LockedService {
     private final Host node;
     private final Optional<String> bootId;
     private final Path mount;
-    private final Path file;
     private final Path log;
     private final LockingService.Running first;
     private final LockingService.Running second;
@@ -47,7 +46,7 @@ final class LockedService {
         this.first = LockingService.FLOCK.tryStart(node, directory).orElseThrow();
         LockingService.awaitRecorded(node, mount);
         Host client = lab.host("client2");
-        this.file = LockingService.FLOCK.fileIn(lab.mount(client.name()).resolve(directory.getFileName()));
+        Path file = LockingService.FLOCK.fileIn(lab.mount(client.name()).resolve(directory.getFileName()));
         this.log = Files.createTempFile(client.logDirectory(), "second-instance", ".log");
         List<String> command = List.of("sh", "-c", SECOND_INSTANCE, file.toString(), Long.toString(first.pid()));
         this.second = new LockingService.Running(
@@ -95,16 +94,9 @@ final class LockedService {
                 other.logDirectory().resolve("commands.log"));
     }
 
-    /**
-     * Checks the rules, and stops both instances. Call this when all hosts are running again.
-     *
-     * @param mayHaveLostFile whether a power cut of all nodes may have undone the creation of the lock's directory
-     */
-    List<Violation> verifyAndStop(boolean mayHaveLostFile) throws IOException, InterruptedException {
+    /** Checks the rules, and stops both instances. Call this when all hosts are running again. */
+    List<Violation> verifyAndStop() throws IOException, InterruptedException {
         boolean hasRebooted = !node.bootId().equals(bootId);
-        if (mayHaveLostFile) {
-            Files.createDirectories(file.getParent());
-        }
         String output = Await.lastValue(
                 hasRebooted ? TIMEOUT : Duration.ZERO, () -> Files.readString(log), text -> text.contains("moved"));
         stop();

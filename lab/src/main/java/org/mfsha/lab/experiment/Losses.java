@@ -267,6 +267,10 @@ public final class Losses extends Experiment {
         if (synchronous) {
             result.rejectFalseErrors();
         }
+        long permitted = result.number("missing") - result.number("missing_without_excuse");
+        if (permitted > 0) {
+            result.withPermitted(Map.of(Permitted.ASYNCHRONOUS_LOSS, permitted));
+        }
         return result;
     }
 

@@ -47,13 +47,12 @@ record Observation(
         LeaderHistory leaderHistory,
         ObservedMasters observedMasters) {
     /**
-     * A fault that has been injected and reverted.
+     * A fault that has been injected and reverted, with the settings of the cluster. No part is a report of mfsha.
      *
      * @param startNanos when the injection started
      * @param effectiveNanos when the fault had certainly taken effect
      * @param revertedNanos when the fault had been reverted
-     * @param synchronous whether the leader listed a synchronous standby just before the round
-     * @param strict whether clients wait while there is none
+     * @param host the host that had the fault's role
      * @param hasChunkserver whether the fault's host runs a chunkserver
      * @param smallSite whether the candidates are the chunkservers, so that a chunk often has only one current copy
      * @param powerOffNanos when candidates lost power since the injection started, oldest first
@@ -63,11 +62,15 @@ record Observation(
             long startNanos,
             long effectiveNanos,
             long revertedNanos,
-            boolean synchronous,
-            boolean strict,
+            Replication replication,
+            String host,
             boolean hasChunkserver,
             boolean smallSite,
             List<Long> powerOffNanos) {
+        FaultKind kind() {
+            return planned.kind();
+        }
+
         /**
          * Returns whether a chunkserver may be unavailable during the fault. A second owner of the virtual IP resets
          * the connections of chunkservers too, which delays clients only at a small site.
@@ -119,19 +122,31 @@ record Observation(
         return faults.getFirst().startNanos();
     }
 
+    /** Returns whether one of the faults permits a case. */
+    boolean permits(Permitted reason) {
+        return faults.stream().anyMatch(reason::appliesTo);
+    }
+
+    /** Returns whether a takeover has occurred, and a fault explains it. Any other takeover excuses nothing. */
+    boolean hadExpectedTakeover() {
+        return faults.stream().anyMatch(OutageBounds::mayReplaceLeader)
+                && !leaderHistory.takeovers().isEmpty();
+    }
+
     /** Returns the combined statistics of all loads. */
     LoadStats combinedStats() {
         return metadata.merge(data).merge(locks);
     }
 
-    /** Converts the observations and the given violations into the round's result. */
-    RoundResult result(List<String> steps, String description, List<Violation> violations) {
+    /** Converts the observations and the verdict into the round's result. */
+    RoundResult result(List<String> steps, String description, Verdict verdict) {
         long revertedNanos =
                 faults.stream().mapToLong(InjectedFault::revertedNanos).max().orElseThrow();
         int takeovers = leaderHistory.takeovers().size();
         List<Anomaly> lost =
                 Stream.concat(missing.stream(), lockViolations.stream()).toList();
-        return new RoundResult(steps, description, metadata, data, combinedStats(), lost, violations)
+        return new RoundResult(steps, description, metadata, data, combinedStats(), lost, verdict.violations())
+                .withPermitted(verdict.permitted())
                 .with("errors", jobs.errors().size())
                 .with("errors_by_errno", jobs.errorsByErrno())
                 .with("refusals", refusals)

@@ -74,7 +74,7 @@ final class OutageBounds {
      * Added per takeover with keepalived: two failed checks, 1 s apart, and up to four advertisement intervals
      * (keepalived.conf.example).
      */
-    static final long KEEPALIVED_MILLIS = 2000 + 4000;
+    private static final long KEEPALIVED_MILLIS = 2000 + 4000;
 
     /** The start of an agent on the lab's machine, and two seconds to join the leader. */
     private static final long REJOIN_MILLIS = 3000 + 2000;
@@ -112,6 +112,12 @@ final class OutageBounds {
     static final long LAST_LEASE_NANOS =
             TimeUnit.MILLISECONDS.toNanos(LEASE_MILLIS + MARGIN_MILLIS) + REPLY_LATENCY_NANOS;
 
+    /**
+     * A mount closes its connection after 10 s of silence, which can begin a second before its request (mastercomm.c,
+     * fs_receive_thread, 3.0.117 to 4.59.2).
+     */
+    static final long RECONNECTION_MILLIS = 9000;
+
     /** A job that starts after a takeover may wait this long for other applications on its mount. */
     static final long UNRELATED_MILLIS = 5000;
 
@@ -129,7 +135,7 @@ final class OutageBounds {
     /**
      * Returns the upper bound on a metadata stall and on the duration of a single metadata operation.
      *
-     * @param hadTakeover whether any takeover occurred, expected or not
+     * @param hadTakeover see {@link Observation#hadExpectedTakeover}
      * @param replayMillis the changelog replay time of an mfsmaster that starts from disk, for example after a power
      *     cut on all nodes
      */
@@ -137,9 +143,9 @@ final class OutageBounds {
         long expected = faults.stream()
                 .mapToLong(fault -> expectedOutageMillis(fault) + strictMillis(fault))
                 .sum();
-        long unexpectedTakeover =
+        long takeoverAfterPause =
                 hadTakeover && faults.stream().noneMatch(OutageBounds::mayCauseTakeover) ? TAKEOVER_MILLIS : 0;
-        return expected + unexpectedTakeover + (hadTakeover ? replayMillis : 0) + MACHINE_SLACK_MILLIS;
+        return expected + takeoverAfterPause + (hadTakeover ? replayMillis : 0) + MACHINE_SLACK_MILLIS;
     }
 
     /**
@@ -192,6 +198,14 @@ final class OutageBounds {
                 .sum();
     }
 
+    /** Returns the time that is added if keepalived elects the leader. Its check can fail during any pause. */
+    static long keepalivedMillis(List<InjectedFault> faults) {
+        return faults.stream()
+                .filter(OutageBounds::mayReplaceLeader)
+                .mapToLong(fault -> (fault.kind().outage == Outage.TWO_TAKEOVERS ? 2 : 1) * KEEPALIVED_MILLIS)
+                .sum();
+    }
+
     /** Returns how long the faults can delay a request of the {@link RemoteJobs}, or 0 if they cut no client off. */
     static long cutMillis(List<InjectedFault> faults) {
         return faults.stream()
@@ -205,7 +219,8 @@ final class OutageBounds {
         return fault.planned().kind().outage == Outage.REFUSAL;
     }
 
-    private static boolean restartsAllAgents(InjectedFault fault) {
+    /** Returns whether no agent keeps running through the fault. */
+    static boolean restartsAllAgents(InjectedFault fault) {
         return fault.planned().kind() == FaultKind.AGENTS_RESTARTED
                 || fault.planned().kind().cutsAllNodes();
     }
@@ -216,6 +231,17 @@ final class OutageBounds {
             case NONE, PAUSE, REFUSAL -> false;
             case TAKEOVER, TWO_TAKEOVERS, HANG, PAUSE_AND_TAKEOVER -> true;
         };
+    }
+
+    /** Returns whether the fault may cause a takeover, including a short one that can cost the leader its lease. */
+    static boolean mayReplaceLeader(InjectedFault fault) {
+        return mayCauseTakeover(fault) || fault.kind().outage == Outage.PAUSE;
+    }
+
+    /** Returns whether the fault lasts long enough for a mount to close its silent connection. */
+    static boolean mayOutlastConnection(InjectedFault fault) {
+        // TCP doubles its retransmission interval.
+        return Math.max(2 * durationMillis(fault), strictMillis(fault)) >= RECONNECTION_MILLIS;
     }
 
     /**
@@ -237,7 +263,7 @@ final class OutageBounds {
     /** With {@code strict} and two candidates, clients also wait until the affected candidate acknowledges again. */
     private static long strictMillis(InjectedFault fault) {
         Role role = fault.planned().kind().role;
-        return fault.strict() && (role == Role.LEADER || role == Role.STANDBY)
+        return fault.replication() == Replication.STRICT && (role == Role.LEADER || role == Role.STANDBY)
                 ? durationMillis(fault) + REJOIN_MILLIS
                 : 0;
     }

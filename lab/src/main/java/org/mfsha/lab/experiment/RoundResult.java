@@ -1,6 +1,7 @@
 package org.mfsha.lab.experiment;
 
 import java.util.Collection;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ final class RoundResult {
     private final String description;
     private final List<Violation> violations;
     private final Map<String, Object> metrics = new LinkedHashMap<>();
+    private final Map<Permitted, Long> permitted = new EnumMap<>(Permitted.class);
 
     /**
      * Creates a result from the workload's statistics and its lost operations.
@@ -81,8 +83,8 @@ final class RoundResult {
             LoadStats data,
             Predicate<Anomaly> permittedLoss) {
         LoadStats both = metadata.merge(data);
-        List<Violation> violations = InvariantChecker.checkGuarantees(
-                faultNanos, verification.anomalies(), List.of(), both.errors(), permittedLoss);
+        List<Violation> violations =
+                InvariantChecker.checkGuarantees(faultNanos, verification.anomalies(), both.errors(), permittedLoss);
         verification
                 .hanging()
                 .forEach(operation -> violations.add(new Violation(Rule.OPERATIONS_COMPLETE, operation.toString())));
@@ -118,6 +120,19 @@ final class RoundResult {
     RoundResult with(ModelWorkload.Report report) {
         metrics.putAll(report.toJson());
         return this;
+    }
+
+    /** Adds the counts of the permitted cases. */
+    RoundResult withPermitted(Map<Permitted, Long> counts) {
+        permitted.putAll(counts);
+        Map<String, Long> byLabel = new LinkedHashMap<>();
+        permitted.forEach((reason, count) -> byLabel.put(reason.label(), count));
+        return with("permitted", byLabel);
+    }
+
+    /** Returns how often each permitted case has occurred. */
+    Map<Permitted, Long> permitted() {
+        return permitted;
     }
 
     /**
@@ -163,6 +178,7 @@ final class RoundResult {
                 .filter(metric -> metric.getKey().endsWith("_ms") && metric.getValue() instanceof Number)
                 .map(metric -> metric.getKey().replace("_ms", "").replace('_', ' ') + " " + number(metric.getKey()))
                 .collect(Collectors.joining(", "));
-        return description + "; ms: " + times + (number("missing") == 0 ? "" : "; " + number("missing") + " missing");
+        return description + "; ms: " + times + (number("missing") == 0 ? "" : "; " + number("missing") + " missing")
+                + (permitted.isEmpty() ? "" : "; permitted: " + metrics.get("permitted"));
     }
 }

@@ -75,6 +75,25 @@ record Schedule(long seed, List<Round> rounds) {
     }
 
     /**
+     * Generates a schedule that has each of the kinds exactly once, without idle time. {@code MASTER_BUSY} comes last,
+     * because it slows every later start of mfsmaster.
+     */
+    static Schedule covering(long seed, Collection<FaultKind> kinds) {
+        SplittableRandom random = new SplittableRandom(seed);
+        List<FaultKind> deck = new ArrayList<>(kinds);
+        Collections.shuffle(deck, new Random(seed));
+        if (deck.remove(FaultKind.MASTER_BUSY)) {
+            deck.addFirst(FaultKind.MASTER_BUSY);
+        }
+        List<Round> rounds = new ArrayList<>();
+        while (!deck.isEmpty()) {
+            rounds.add(new Round(
+                    generateRound(deck.removeLast(), deck, random.split()).faults(), 0, false));
+        }
+        return new Schedule(seed, rounds);
+    }
+
+    /**
      * Returns a schedule in which every third round, starting with the first, is one that endangers small sites most.
      * Two of three such rounds restart two hosts in turn, and the other one loses the quorum. A run of ten minutes
      * would otherwise often have neither.

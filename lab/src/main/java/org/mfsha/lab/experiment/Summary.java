@@ -1,6 +1,7 @@
 package org.mfsha.lab.experiment;
 
 import java.util.Collection;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,6 +35,14 @@ record Summary(Map<String, Object> settings, List<RoundResult> results, List<Str
                 .flatMap(result ->
                         result.violations().stream().map(violation -> result.description() + ": " + violation))
                 .toList();
+    }
+
+    /** Returns how often each permitted case has occurred in all rounds. */
+    Map<Permitted, Long> permitted() {
+        Map<Permitted, Long> counts = new EnumMap<>(Permitted.class);
+        results.forEach(
+                result -> result.permitted().forEach((reason, count) -> counts.merge(reason, count, Long::sum)));
+        return counts;
     }
 
     /**

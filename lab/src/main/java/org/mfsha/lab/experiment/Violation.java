@@ -5,6 +5,7 @@ record Violation(Rule rule, String detail) {
     /** An invariant that experiments check. */
     enum Rule {
         NO_ACKNOWLEDGED_LOSS("acknowledged and not there"),
+        TAKEOVERS_ARE_COMPLETE("takeover that admits a possible loss"),
         NO_ERRORS("error shown to an application"),
         NO_FALSE_ERRORS("error for a resent request that had succeeded"),
         OPERATIONS_COMPLETE("operation that has not ended"),

@@ -12,7 +12,7 @@
  * {@link org.mfsha.lab.experiment.WrongReads} runs only the mixed jobs and those that have a model.
  *
  * <p>A {@code Fault} can be injected and reverted. {@code FaultKind} lists the faults from which a chaos run generates
- * its {@code Schedule}, with the loss and outage that each may cause. {@code ChaosRun} executes the schedule: it waits
+ * its {@code Schedule}, with the operations and outage that each may affect. {@code ChaosRun} executes it: it waits
  * for a steady state ({@code Topology}), injects a round of faults, waits for a steady state again, and collects the
  * workload's results, the packet capture and the agents' history ({@code Observer}, {@code Observation}).
  * {@code JobRecorder} collects the errors and delays on all mounts, and some rounds add a {@code MovingService}. As a
@@ -24,5 +24,9 @@
  * same time, that service resumes within {@code OutageBounds}, and that there is a leader with a hot standby after each
  * round. Each round produces a {@code RoundResult}. {@code Summary} aggregates the results and is written to
  * {@code summary.json}.
+ *
+ * <p>{@code Permitted} lists every exception to these rules, with a condition on the settings and the injected faults.
+ * {@code RoundLog} keeps the rounds of all chaos runs, from which {@code Coverage} finds the kinds of faults that
+ * remain, and {@code Control} how often plain MooseFS gives a wrong result.
  */
 package org.mfsha.lab.experiment;

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.Layout;
+import org.mfsha.lab.MooseFs;
 import org.mfsha.lab.RequiresLab;
+import org.mfsha.lab.SlowPeers;
 import org.mfsha.lab.TestLabs;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.fixture.Cluster;
@@ -101,6 +103,14 @@ class ChaosLabTest {
                         .as("%s; seed %d; see %s", Cluster.SAFETY_VIOLATION, seed, output)
                         .isEmpty();
                 assertThat(new Summary(Map.of(), results, List.of()).violations())
+                        .as("seed %d; see %s", seed, output)
+                        .isEmpty();
+                Control control = Control.read(Control.settings(
+                        MooseFs.selected().version().major(),
+                        SlowPeers.random(seed).contains(SlowPeers.Activity.INVALIDATIONS)));
+                assertThat(control.excesses(results.stream()
+                                .map(result -> RoundLog.row(Map.of(), result))
+                                .toList()))
                         .as("seed %d; see %s", seed, output)
                         .isEmpty();
             } finally {

@@ -2,6 +2,7 @@ package org.mfsha.lab.experiment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,7 +36,106 @@ class InvariantCheckerTest {
     private static final long FAULT_EFFECTIVE = FAULT_START + 50 * MILLI;
     private static final long FAULT_END = 103 * SECOND;
 
+    private static final List<FaultKind> POWER_CUTS_OF_ALL = List.of(
+            FaultKind.POWER_CUT,
+            FaultKind.POWER_CUT_IN_TURN,
+            FaultKind.POWER_CUT_DURING_TAKEOVER,
+            FaultKind.POWER_CUT_AFTER_TAKEOVER,
+            FaultKind.POWER_CUT_DURING_COMMAND);
+
     private final Scenario scenario = new Scenario();
+
+    @Test
+    void permitsLossUnderStrictOnlyInPowerCutOfAllNodes() {
+        assertThat(kindsThatAcceptLoss(Replication.STRICT)).containsExactlyElementsOf(POWER_CUTS_OF_ALL);
+    }
+
+    @Test
+    void permitsFurtherLossesWithDefaultSettingsOnlyAsOpenDefects() {
+        Set<FaultKind> kinds = kindsThatAcceptLoss(Replication.ON);
+        kinds.removeAll(POWER_CUTS_OF_ALL);
+
+        assertThat(kinds)
+                .containsExactly(
+                        FaultKind.LINK_FLAPS,
+                        FaultKind.PACKET_LOSS,
+                        FaultKind.HOST_LOST_DURING_COMMAND,
+                        FaultKind.STANDBY_LOST_DURING_COMMAND);
+        scenario.missing = List.of(lost(FAULT_START));
+        assertThat(kinds)
+                .allSatisfy(kind -> assertThat(verdict(kind).permitted().keySet())
+                        .singleElement()
+                        .matches(reason -> reason.basis == Permitted.Basis.DEFECT));
+    }
+
+    @Test
+    void permitsLastingWrongReadUnderStrictOnlyAfterPowerCutOfAllNodesOrResetConnection() {
+        scenario.replication = Replication.STRICT;
+        scenario.findings = List.of(finding(Finding.Kind.LASTING_SHARED_READS));
+        scenario.counterReads = staleRead("client1", 30);
+
+        for (Rule rule : List.of(Rule.RESULTS_MATCH_MODEL, Rule.NO_STALE_READS)) {
+            assertThat(kindsThatAccept(rule))
+                    .filteredOn(kind -> !POWER_CUTS_OF_ALL.contains(kind))
+                    .containsExactly(FaultKind.ADDRESS_TAKEN, FaultKind.ADDRESS_STOLEN);
+        }
+    }
+
+    @Test
+    void rejectsAdmittedLossUnderStrictEvenIfNothingIsMissing() {
+        scenario.replication = Replication.STRICT;
+        assertThat(kindsThatAccept(Rule.TAKEOVERS_ARE_COMPLETE)).containsExactlyElementsOf(POWER_CUTS_OF_ALL);
+
+        scenario.takeovers = List.of(takeover(true));
+        assertThat(kindsThatAccept(Rule.TAKEOVERS_ARE_COMPLETE)).containsExactly(FaultKind.values());
+    }
+
+    @Test
+    void rejectsFalseErrorUnderStrictAlthoughTakeoverAdmitsLoss() {
+        scenario.replication = Replication.STRICT;
+        scenario.falseErrors = List.of(falseError(1));
+
+        assertThat(kindsThatAccept(Rule.NO_FALSE_ERRORS))
+                .filteredOn(kind -> !POWER_CUTS_OF_ALL.contains(kind))
+                .containsExactly(FaultKind.ADDRESS_TAKEN, FaultKind.ADDRESS_STOLEN, FaultKind.AGENTS_RESTARTED);
+    }
+
+    @Test
+    void permitsOnlyLastPowerCutOfSeveralToLoseChanges() {
+        scenario.replication = Replication.STRICT;
+        scenario.powerOffs = List.of(FAULT_EFFECTIVE, FAULT_END);
+        scenario.missing = List.of(lost(FAULT_START));
+
+        assertThat(violations(FaultKind.POWER_CUT_IN_TURN)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+    }
+
+    @Test
+    void permitsExitForFullDiskOnlyOnHostWhoseDiskWasFilled() {
+        scenario.incidents = List.of("m1: mfsmaster terminated: No space left on device");
+        assertThat(kindsThatAccept(Rule.NO_INCIDENTS))
+                .containsExactly(FaultKind.DISK_FULL, FaultKind.STANDBY_DISK_FULL);
+
+        scenario.incidents = List.of("m2: mfsmaster terminated: No space left on device");
+        assertThat(kindsThatAccept(Rule.NO_INCIDENTS)).isEmpty();
+    }
+
+    @Test
+    void permitsAndCountsWaitForSnapshotOnlyIfFaultCanCauseTakeover() {
+        scenario.hasSharedLock = true;
+        scenario.slowestMillis = Map.of("images-chaos", 82_000L);
+
+        assertThat(verdict(FaultKind.SWITCHOVER).permitted()).isEqualTo(Map.of(Permitted.SNAPSHOT_LOCK, 1L));
+        assertThat(violations(FaultKind.SWITCHOVER)).isEmpty();
+        assertThat(violations(FaultKind.STANDBY_CUT)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+    }
+
+    @Test
+    void readsReplicationFromSettings() {
+        assertThat(Replication.of(List.of("# SYNCHRONOUS = off"))).isEqualTo(Replication.ON);
+        assertThat(Replication.of(List.of("SYNCHRONOUS = strict"))).isEqualTo(Replication.STRICT);
+        assertThat(Replication.of(List.of("SYNCHRONOUS = off"))).isEqualTo(Replication.ASYNCHRONOUS);
+        assertThat(Replication.of(List.of("ELECTION = external"))).isEqualTo(Replication.ASYNCHRONOUS);
+    }
 
     @Test
     void acceptsRoundWithoutAnomalies() {
@@ -47,9 +147,10 @@ class InvariantCheckerTest {
         scenario.missing = List.of(lost(FAULT_START - 150 * MILLI), lost(FAULT_START + 500 * MILLI));
 
         assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
-        RoundResult result = scenario.observe(FaultKind.HOST_LOST).result(List.of(), "", List.of());
+        RoundResult result = result(FaultKind.HOST_LOST);
         assertThat(result.number("missing")).isEqualTo(2);
         assertThat(result.number("missing_without_excuse")).isZero();
+        assertThat(result.permitted()).isEqualTo(Map.of(Permitted.ASYNCHRONOUS_LOSS, 2L));
     }
 
     @Test
@@ -98,19 +199,20 @@ class InvariantCheckerTest {
     }
 
     @Test
-    void permitsUnlistedLossAfterPowerCutOfLeaderOnlyWithoutSynchronousStandby() {
+    void permitsUnlistedLossAfterPowerCutOfLeaderOnlyWithAsynchronousReplication() {
         scenario.missing = List.of(lost(FAULT_START));
         scenario.lostPaths = Set.of();
         assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
 
-        scenario.synchronous = true;
-        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+        scenario.replication = Replication.ON;
+        assertThat(violations(FaultKind.HOST_LOST))
+                .containsExactly(Rule.NO_ACKNOWLEDGED_LOSS, Rule.TAKEOVERS_ARE_COMPLETE);
     }
 
     @Test
     void permitsOnlyUnsyncedLossAfterPowerCutOfAllNodes() {
         long oldest = FAULT_EFFECTIVE - OutageBounds.UNSYNCED_WINDOW_NANOS;
-        scenario.synchronous = true;
+        scenario.replication = Replication.ON;
         scenario.lostPaths = Set.of();
         scenario.missing = List.of(lost(oldest), lost(FAULT_EFFECTIVE));
         assertThat(violations(FaultKind.POWER_CUT)).isEmpty();
@@ -132,7 +234,7 @@ class InvariantCheckerTest {
     @Test
     void permitsOnlyLastOperationsOfNewLeaderToBeLostInPowerCutAfterTakeover() {
         long lastCut = FAULT_START + 10 * SECOND;
-        scenario.synchronous = true;
+        scenario.replication = Replication.ON;
         scenario.powerOffs = List.of(FAULT_EFFECTIVE, lastCut);
         scenario.lastListening = lastCut + 5 * SECOND;
         scenario.missing = List.of(lost(lastCut - SECOND));
@@ -279,7 +381,8 @@ class InvariantCheckerTest {
         Observation powerCut = scenario.observe(FaultKind.POWER_CUT);
         scenario.stallNanos = (OutageBounds.metadataMillis(powerCut.faults(), true, 0) + 1) * MILLI;
         assertThat(violations(FaultKind.POWER_CUT)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
-        assertThat(InvariantChecker.violations(scenario.observe(FaultKind.POWER_CUT), replayMillis, false))
+        assertThat(InvariantChecker.check(scenario.observe(FaultKind.POWER_CUT), replayMillis, false, List.of())
+                        .violations())
                 .isEmpty();
     }
 
@@ -304,12 +407,14 @@ class InvariantCheckerTest {
     }
 
     @Test
-    void permitsStallAfterWitnessFailureOnlyIfTakeoverOccurred() {
+    void permitsTimeForTakeoverOnlyIfFaultExplainsItAndItOccurred() {
+        scenario.faultEnd = FAULT_START + 100 * MILLI;
         scenario.stallNanos = 4 * SECOND;
-        assertThat(violations(FaultKind.WITNESS_LOST)).isEmpty();
+        assertThat(violations(FaultKind.LINK_CUT_SHORTLY)).isEmpty();
+        assertThat(violations(FaultKind.WITNESS_LOST)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
 
         scenario.takeovers = List.of();
-        assertThat(violations(FaultKind.WITNESS_LOST)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+        assertThat(violations(FaultKind.LINK_CUT_SHORTLY)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
     }
 
     @Test
@@ -358,13 +463,27 @@ class InvariantCheckerTest {
     }
 
     @Test
-    void permitsOnlyErrorsThatHistoryNamesAsRefusals() {
+    void permitsRefusalOnlyOfRemovalAtTakeoverAndOnlyIfHistoryNamesIt() {
         scenario.errors = List.of("a: Input/output error");
-        scenario.refusals = List.of(failure("a: Input/output error").message());
-        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
-
-        scenario.errors = List.of("a: Input/output error", "b: Input/output error");
+        scenario.failedOperation = FileOperation.Kind.UNLINK;
         assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_ERRORS);
+
+        scenario.refusals = List.of(scenario.failure("a: Input/output error").message());
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+        assertThat(violations(FaultKind.WITNESS_LOST)).containsExactly(Rule.NO_ERRORS);
+
+        scenario.failedOperation = FileOperation.Kind.CREATE;
+        scenario.refusals = List.of(scenario.failure("a: Input/output error").message());
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_ERRORS);
+    }
+
+    @Test
+    void permitsInterruptedSnapshotOnlyIfFaultCanChangeMaster() {
+        scenario.errors = List.of("different master process id");
+        scenario.failedOperation = FileOperation.Kind.SNAPSHOT;
+
+        assertThat(violations(FaultKind.SWITCHOVER)).isEmpty();
+        assertThat(violations(FaultKind.WITNESS_LOST)).containsExactly(Rule.NO_ERRORS);
     }
 
     @Test
@@ -431,6 +550,9 @@ class InvariantCheckerTest {
         assertThat(violations(FaultKind.CUT_FROM_CLIENTS)).containsExactly(Rule.NO_FALSE_ERRORS);
 
         scenario.falseErrors = List.of(falseError(9));
+        assertThat(violations(FaultKind.CUT_FROM_CLIENTS)).containsExactly(Rule.NO_FALSE_ERRORS);
+
+        scenario.faultEnd = FAULT_START + 5 * SECOND;
         assertThat(violations(FaultKind.CUT_FROM_CLIENTS)).isEmpty();
 
         scenario.takeovers = List.of(takeover(true));
@@ -444,12 +566,13 @@ class InvariantCheckerTest {
         scenario.counterReads = new Reads(100, 2, List.of());
 
         assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
-        RoundResult result = scenario.observe(FaultKind.HOST_LOST).result(List.of(), "", List.of());
+        RoundResult result = result(FaultKind.HOST_LOST);
         assertThat(result.number("corrected_stale_reads")).isEqualTo(2);
     }
 
     @Test
     void permitsLastingStaleReadOnlyIfItsMountReconnectedWithoutTakeover() {
+        scenario.faultEnd = FAULT_START + 20 * SECOND;
         scenario.takeovers = List.of(takeover(true));
         scenario.counterReads = staleRead(RemoteJobs.HOST, 30);
         assertThat(violations(FaultKind.CLIENT_MISSES_CRASH)).containsExactly(Rule.NO_STALE_READS);
@@ -492,11 +615,8 @@ class InvariantCheckerTest {
 
     private static Completion falseError(long seconds) {
         FileOperation mkdir = FileOperation.on(FileOperation.Kind.MKDIR, "d");
-        return new Completion(mkdir, 0, seconds * SECOND, Completion.Outcome.REPEATED, "File exists");
-    }
-
-    private static Completion failure(String error) {
-        return new Completion(FileOperation.on(FileOperation.Kind.CREATE, "f"), 0, 1, Completion.Outcome.FAILED, error);
+        return new Completion(
+                mkdir, FAULT_START, FAULT_START + seconds * SECOND, Completion.Outcome.REPEATED, "File exists");
     }
 
     private static SlowOperation slow(String path, long seconds, boolean hasOrphanedLock) {
@@ -529,14 +649,15 @@ class InvariantCheckerTest {
     }
 
     @Test
-    void onlyCountsFindingsThatPlainMooseFsHasToo() {
+    void countsFindingsForComparisonWithControl() {
         scenario.takeovers = List.of(takeover(true));
         scenario.findings =
                 List.of(finding(Finding.Kind.CORRECTED_SHARED_READS), finding(Finding.Kind.LASTING_RESIZED_READS));
 
         assertThat(violations(FaultKind.SWITCHOVER)).isEmpty();
-        RoundResult result = scenario.observe(FaultKind.SWITCHOVER).result(List.of(), "", List.of());
-        assertThat(result.number("lasting_resized_reads")).isEqualTo(1);
+        RoundResult result = result(FaultKind.SWITCHOVER);
+        assertThat(result.permitted())
+                .isEqualTo(Map.of(Permitted.CORRECTED_SHARED_READS, 1L, Permitted.LASTING_RESIZED_READS, 1L));
     }
 
     private static Finding finding(Finding.Kind kind) {
@@ -545,9 +666,36 @@ class InvariantCheckerTest {
     }
 
     private List<Rule> violations(FaultKind kind) {
-        return InvariantChecker.violations(scenario.observe(kind), 0, false).stream()
-                .map(Violation::rule)
+        return verdict(kind).violations().stream().map(Violation::rule).toList();
+    }
+
+    private Verdict verdict(FaultKind kind) {
+        return InvariantChecker.check(scenario.observe(kind), 0, scenario.hasSharedLock, scenario.incidents);
+    }
+
+    private RoundResult result(FaultKind kind) {
+        return scenario.observe(kind).result(List.of(), "", verdict(kind));
+    }
+
+    private List<FaultKind> kindsThatAccept(Rule rule) {
+        return Stream.of(FaultKind.values())
+                .filter(kind -> !violations(kind).contains(rule))
                 .toList();
+    }
+
+    /** Returns the kinds that accept an admitted and listed loss at any time around the fault. */
+    private Set<FaultKind> kindsThatAcceptLoss(Replication replication) {
+        scenario.replication = replication;
+        Set<FaultKind> kinds = EnumSet.noneOf(FaultKind.class);
+        for (long at = FAULT_START - 3 * SECOND; at < FAULT_END + 3 * SECOND; at += 100 * MILLI) {
+            scenario.missing = List.of(lost(at));
+            scenario.lockViolations = scenario.missing;
+            scenario.findings = List.of(new Finding(Finding.Kind.WRONG_STORED_FILES, lost(at)));
+            for (Rule rule : List.of(Rule.NO_ACKNOWLEDGED_LOSS, Rule.LOCKS_ARE_EXCLUSIVE, Rule.RESULTS_MATCH_MODEL)) {
+                kinds.addAll(kindsThatAccept(rule));
+            }
+        }
+        return kinds;
     }
 
     private static TakeoverInfo takeover(boolean hasAllAcked) {
@@ -562,7 +710,9 @@ class InvariantCheckerTest {
     /** The observations of a round. The defaults describe a takeover without violations. */
     private static final class Scenario {
         private long faultEnd = FAULT_END;
-        private boolean synchronous;
+        private Replication replication = Replication.ASYNCHRONOUS;
+        private List<String> incidents = List.of();
+        private boolean hasSharedLock;
         private boolean hasChunkserver;
         private boolean smallSite;
         private List<Long> powerOffs = List.of(FAULT_EFFECTIVE);
@@ -587,6 +737,12 @@ class InvariantCheckerTest {
         private Set<String> lostPaths = Set.of("f");
         private long lastListening = FAULT_END;
         private List<TakeoverInfo> takeovers = List.of(takeover(false));
+        private FileOperation.Kind failedOperation = FileOperation.Kind.CREATE;
+
+        Completion failure(String error) {
+            return new Completion(
+                    FileOperation.on(failedOperation, "f"), FAULT_START, FAULT_END, Completion.Outcome.FAILED, error);
+        }
 
         Observation observe(FaultKind kind) {
             PlannedFault planned = new PlannedFault(kind, kind.createFault(new SplittableRandom(1)), 0, 3000);
@@ -598,8 +754,8 @@ class InvariantCheckerTest {
                             FAULT_START,
                             FAULT_EFFECTIVE,
                             faultEnd,
-                            synchronous,
-                            false,
+                            replication,
+                            "m1",
                             hasChunkserver,
                             smallSite,
                             powerOffs)),
@@ -614,7 +770,7 @@ class InvariantCheckerTest {
                     new ModelWorkload.Report(1, findings),
                     damagedChunks,
                     new Jobs(
-                            Stream.concat(errors.stream().map(InvariantCheckerTest::failure), falseErrors.stream())
+                            Stream.concat(errors.stream().map(this::failure), falseErrors.stream())
                                     .toList(),
                             slowestMillis),
                     refusals,

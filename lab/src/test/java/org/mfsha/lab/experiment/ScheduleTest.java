@@ -47,6 +47,17 @@ class ScheduleTest {
     }
 
     @Test
+    void coveringScheduleHasEachKindExactlyOnceAndBusyMasterLast() {
+        for (long seed = 0; seed < 50; seed++) {
+            List<Round> rounds = Schedule.covering(seed, ALL).rounds();
+
+            assertThat(rounds.stream().flatMap(round -> round.faults().stream()).map(PlannedFault::kind))
+                    .containsExactlyInAnyOrderElementsOf(ALL);
+            assertThat(rounds.getLast().faults().getFirst().kind()).isEqualTo(FaultKind.MASTER_BUSY);
+        }
+    }
+
+    @Test
     void overlappingFaultsLeaveQuorumAndOneCandidate() {
         for (Round round : Schedule.generate(7, 2000, ALL).rounds()) {
             List<Role> roles =
