@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -148,11 +147,16 @@ public record StoredChunk(String file, String name, Set<String> listed, Map<Stri
 
     private static Map<String, String> defects(List<StoredChunk> chunks, Optional<String> lost) throws IOException {
         Map<String, String> defects = new TreeMap<>();
+        Map<List<Object>, Optional<String>> compared = new HashMap<>(); // Many snapshots can share one chunk.
         for (StoredChunk chunk : chunks) {
             boolean knownLoss =
                     lost.equals(Optional.of(chunk.name)) && chunk.listed.isEmpty() && chunk.stored.isEmpty();
             if (!knownLoss) {
-                chunk.defect().ifPresent(defect -> defects.put(chunk.toString(), defect));
+                List<Object> key = List.of(chunk.name, chunk.listed, chunk.isInSnapshot());
+                if (!compared.containsKey(key)) {
+                    compared.put(key, chunk.defect());
+                }
+                compared.getOrDefault(key, Optional.empty()).ifPresent(defect -> defects.put(chunk.toString(), defect));
             }
         }
         return defects;
@@ -168,25 +172,31 @@ public record StoredChunk(String file, String name, Set<String> listed, Map<Stri
         if (!stored.keySet().containsAll(listed)) {
             return Optional.of("has a false copy" + locations);
         }
-        Set<ByteBuffer> contents = new HashSet<>();
+        List<ByteBuffer> contents = new ArrayList<>();
         for (Map.Entry<String, Path> copy : stored.entrySet()) {
             if (copies.contains(copy.getKey())) {
-                readData(copy.getValue()).ifPresent(contents::add);
+                // A set would hash each byte, which is many times slower than a comparison.
+                readData(copy.getValue())
+                        .filter(data -> !contents.contains(data))
+                        .ifPresent(contents::add);
             }
         }
         // A snapshot keeps the torn state of a write that was retried afterwards (docs/reference/moosefs-defects.md).
-        int unconfirmedPages = file.contains("/snapshot") ? 1 : 0;
+        int unconfirmedPages = isInSnapshot() ? 1 : 0;
         return contents.size() > 1 && differingPages(contents) > unconfirmedPages
                 ? Optional.of("has copies with different data" + locations)
                 : Optional.empty();
     }
 
+    private boolean isInSnapshot() {
+        return file.contains("/snapshot");
+    }
+
     /** Counts the pages in which the copies differ. Beyond its end, a copy has zeros. */
-    private static long differingPages(Set<ByteBuffer> copies) {
+    private static long differingPages(List<ByteBuffer> copies) {
         int length = copies.stream().mapToInt(ByteBuffer::remaining).max().orElse(0);
         return IntStream.iterate(0, at -> at < length, at -> at + PAGE_BYTES)
-                .filter(at ->
-                        copies.stream().map(copy -> page(copy, at)).distinct().count() > 1)
+                .filter(at -> copies.stream().anyMatch(copy -> !page(copy, at).equals(page(copies.getFirst(), at))))
                 .count();
     }
 
