@@ -65,11 +65,12 @@ class CloudLabTest extends SharedClusterTests {
     @Test
     void clientsContinueWhenHookReroutesVirtualIp(@TempDir Path temporary) throws Exception {
         try (SplitBrainMonitor monitor = SplitBrainMonitor.start(cluster.lab(), temporary.resolve("wire"))) {
+            cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
             long fault = System.nanoTime();
             cluster.lab().powerOff(leader);
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
             workload.printStalls("host failure, virtual IP moved by a hook in " + API_DELAY_SECONDS + " s", fault);
-            workload.assertOnlyLastOperationsLostSince(fault);
+            workload.assertNothingLostSince(fault);
             assertThat(router().nextHops())
                     .containsExactly(cluster.lab().host(standby).address());
 

@@ -28,11 +28,12 @@ class CustomPortsLabTest extends SharedClusterTests {
     void clientsContinueWhenLeaderHostFails(@TempDir Path directory) throws Exception {
         try (ClientWorkload workload = new ClientWorkload(cluster);
                 SplitBrainMonitor monitor = SplitBrainMonitor.start(cluster.lab(), directory.resolve("wire"))) {
+            cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
             long fault = System.nanoTime();
             cluster.lab().powerOff(leader);
 
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-            workload.assertOnlyLastOperationsLostSince(fault);
+            workload.assertNothingLostSince(fault);
             assertThat(monitor.servingSequence()).containsExactly(leader, standby);
             assertThat(monitor.overlaps()).as(Cluster.SAFETY_VIOLATION).isEmpty();
         }

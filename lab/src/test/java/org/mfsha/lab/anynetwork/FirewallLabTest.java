@@ -62,13 +62,14 @@ class FirewallLabTest extends SharedClusterTests {
 
     @Test
     void clientsContinueWhenLeaderHostFails() throws Exception {
+        cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
         long fault = System.nanoTime();
         cluster.lab().powerOff(leader);
         addFirewall(cluster.lab().host(leader)); // The host would load these rules at its next boot.
 
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
         workload.printStalls("host failure, firewalls on all hosts", fault);
-        workload.assertOnlyLastOperationsLostSince(fault);
+        workload.assertNothingLostSince(fault);
     }
 
     @Test

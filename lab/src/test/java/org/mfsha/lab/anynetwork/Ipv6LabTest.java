@@ -39,12 +39,13 @@ class Ipv6LabTest extends SharedClusterTests {
 
     @Test
     void voteOfIpv6OnlyWitnessIsSufficientForTakeover() throws Exception {
+        cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
         long fault = System.nanoTime();
         cluster.lab().powerOff(leader);
 
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
         workload.printStalls("host failure, IPv6-only witness", fault);
-        workload.assertOnlyLastOperationsLostSince(fault);
+        workload.assertNothingLostSince(fault);
     }
 
     @Test

@@ -34,12 +34,13 @@ class RemoteWitnessLabTest extends SharedClusterTests {
 
     @Test
     void voteOfRemoteWitnessIsEnoughForTakeover() throws Exception {
+        cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
         long fault = System.nanoTime();
         cluster.lab().powerOff(leader);
 
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
         workload.printStalls("host failure, witness with 60 ms latency", fault);
-        workload.assertOnlyLastOperationsLostSince(fault);
+        workload.assertNothingLostSince(fault);
     }
 
     @Test

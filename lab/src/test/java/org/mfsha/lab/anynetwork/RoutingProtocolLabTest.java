@@ -101,11 +101,12 @@ class RoutingProtocolLabTest extends SharedClusterTests {
                 Cluster.TIMEOUT,
                 () -> router.nextHops().equals(List.of(first)));
         try (ClientWorkload workload = new ClientWorkload(cluster)) {
+            cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
             long fault = System.nanoTime();
             cluster.lab().powerOff(leader);
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
             workload.printStalls("host failure, BGP and BFD", fault);
-            workload.assertOnlyLastOperationsLostSince(fault);
+            workload.assertNothingLostSince(fault);
             assertThat(router.nextHops()).containsExactly(second);
 
             cluster.lab().powerOn(leader);

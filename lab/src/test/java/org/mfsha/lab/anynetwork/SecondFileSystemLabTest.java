@@ -126,13 +126,14 @@ class SecondFileSystemLabTest extends SharedClusterTests {
         Files.createDirectory(mount.resolve("before"));
 
         try (ClientWorkload workload = new ClientWorkload(cluster)) {
+            cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
             long fault = System.nanoTime();
             cluster.lab().powerOff(leader);
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
             assertThat(awaitLeaderOfSecond(leader)).isEqualTo(standby);
             assertThat(mount.resolve("before")).exists();
             Files.createDirectory(mount.resolve("after"));
-            workload.assertOnlyLastOperationsLostSince(fault);
+            workload.assertNothingLostSince(fault);
 
             long rejoin = System.nanoTime();
             cluster.lab().powerOn(leader);

@@ -167,9 +167,7 @@ abstract class Deployment {
                     TimeUnit.NANOSECONDS.toSeconds(endNanos - startNanos),
                     TimeUnit.NANOSECONDS.toMillis(total.slowestNanos()));
             assertThat(total.errors()).isEmpty();
-            if (info.hasAllAcked()) {
-                assertThat(total.repeated()).as("false errors").isZero();
-            }
+            assertThat(total.repeated()).as("false errors").isZero();
             return new Takeover(
                     info,
                     info.listeningAtEpochMillis() - faultMillis,

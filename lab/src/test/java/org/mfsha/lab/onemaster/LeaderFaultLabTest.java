@@ -92,16 +92,17 @@ class LeaderFaultLabTest extends WorkloadTests {
      * standby.
      */
     @Test
-    void losesNoOperationAcknowledgedAfterLeaderHostRestartsItsNetwork() throws Exception {
+    void losesNothingWhenLeaderHostRestartsItsNetwork() throws Exception {
         String nodeAddress = cluster.lab().host(leader).address() + "/24";
+        cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
+        long fault = System.nanoTime();
         cluster.on(leader, "ip", "address", "flush", "dev", "eth0", "scope", "global");
-        long flushedNanos = System.nanoTime();
 
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
         assertThat(cluster.on(leader, "ip", "address", "add", nodeAddress, "dev", "eth0"))
                 .returns(0, result -> result.exit());
         cluster.restoreSteadyState();
-        workload.assertNothingLostAfter(flushedNanos);
+        workload.assertNothingLostSince(fault);
     }
 
     @Test

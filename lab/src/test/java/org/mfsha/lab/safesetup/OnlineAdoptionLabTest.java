@@ -94,10 +94,11 @@ class OnlineAdoptionLabTest {
         }
         cluster.restoreSteadyState();
         StandaloneMaster.awaitDirectoryOutOfUse(lab.host("m1"));
+        lab.awaitSynchronous(Cluster.TIMEOUT);
         long fault = System.nanoTime();
         lab.powerOff("m1");
         assertThat(cluster.awaitLeaderAbove(1).node()).isEqualTo("m2");
-        workload.assertOnlyLastOperationsLostSince(fault);
+        workload.assertNothingLostSince(fault);
     }
 
     @Tag("long")

@@ -90,11 +90,12 @@ class UpgradeLabTest {
             awaitRunning(first, newVersion);
             saveMetadata(second);
             rebuildReplica(first);
+            cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
             long fault = System.nanoTime();
             long epoch = cluster.leader().epoch();
             cluster.lab().powerOff(second);
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(first);
-            workload.assertOnlyLastOperationsLostSince(fault);
+            workload.assertNothingLostSince(fault);
             cluster.lab().powerOn(second);
             cluster.restoreSteadyState();
 
