@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Follows the requests of a client, and pairs each reply with its request. dependencies.c and records.c need that.
+ * Follows the requests of a client, and pairs each reply with its request. dependencies.c, records.c and
+ * conversions.c need that.
  *
  * A client is not trusted. Only the first bytes of a request and one byte of flags are read, and no length or number
  * in them is used as a size. If a client does anything that a mount does not do, its connection becomes opaque: all its
@@ -119,6 +120,7 @@ static void on_followed_request(struct client *client, uint32_t type, uint64_t l
         client->phase = OPAQUE;
     } else if (thread != NULL || (thread = add_thread(client, id)) != NULL) {
         thread->request = (struct request) {status->end, inode, (uint16_t) type, client->flags};
+        thread->owner = type == CLTOMA_FUSE_FLOCK ? conversions_owner(client) : 0;
     }
 }
 
@@ -143,7 +145,8 @@ static void on_request(struct client *client, uint32_t type, uint64_t length) {
         on_registration(client, length);
     } else if (type == CLTOMA_PATH_LOOKUP) {
         client->lacks_kernel = true;
-    } else if (dependencies_is_query(type) || records_is_change(type) || reserves_append(client, type, length)) {
+    } else if (dependencies_is_query(type) || records_is_change(type) || reserves_append(client, type, length)
+        || conversions_is_candidate(client, type, length)) {
         on_followed_request(client, type, length);
     }
 }
@@ -153,9 +156,15 @@ static uint64_t request_length(const struct client *client) {
     return HEADER_BYTES + (client->received < HEADER_BYTES ? 0 : decode(client->input + 4, 4));
 }
 
-/* Follows the requests in the bytes that mfsmaster has read. */
+/* Returns how many bytes mfsmaster may read. While conversions.c has requests, it must stop at the end of this one. */
+size_t client_limit_read(const struct client *client, size_t capacity) {
+    const uint64_t missing = request_length(client) - client->received;
+    return client->due_conversions > 0 && missing < capacity ? (size_t) missing : capacity;
+}
+
+/* Follows the requests in the bytes that mfsmaster has read. Of an opaque client, it only finds their ends. */
 void client_scan_input(struct client *client, const uint8_t *bytes, size_t length) {
-    while (length > 0 && client->phase != OPAQUE) {
+    while (length > 0) {
         const uint64_t missing = request_length(client) - client->received;
         const size_t step = missing < length ? (size_t) missing : length;
         if (client->received < MAX_REQUEST_BYTES) {
@@ -173,7 +182,9 @@ void client_scan_input(struct client *client, const uint8_t *bytes, size_t lengt
         bytes += step;
         length -= step;
         if (client->received == request_length(client)) {
-            on_request(client, type, client->received);
+            if (client->phase != OPAQUE) {
+                on_request(client, type, client->received);
+            }
             client->received = 0;
         }
     }
@@ -186,6 +197,11 @@ static void record_reply(const struct client *client, struct thread *thread, str
         records_add_receipt(client->session, thread->recorded);
     }
     thread->recorded = recorded;
+}
+
+/* mfsmaster offers a message until it is sent, so the decision is stored in the message itself. */
+static void discard(const struct iovec *part) {
+    memcpy(part->iov_base, &(uint32_t) {DISCARDED}, sizeof(uint32_t));
 }
 
 /*
@@ -204,6 +220,9 @@ int64_t client_scan_output(struct client *client, const struct iovec *part) {
         on_registration_reply(client, reply);
         return status->end;
     }
+    if (conversions_is_own_reply(reply)) {
+        discard(part);
+    }
     if (client->phase != REGISTERED || reply.length < 4) {
         return status->end;
     }
@@ -216,6 +235,10 @@ int64_t client_scan_output(struct client *client, const struct iovec *part) {
     }
     if (thread->request.type != 0 && type != thread->request.type + 1) {
         client->phase = OPAQUE;
+        return status->end;
+    }
+    if (conversions_on_reply(client, thread, reply)) {
+        discard(part);
         return status->end;
     }
     record_reply(client, thread, reply);

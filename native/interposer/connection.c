@@ -278,12 +278,17 @@ ssize_t connection_write_entries(struct connection *connection, const struct iov
     return connection->sent > start || count == 0 ? connection->sent - start : -1;
 }
 
-/* Like send_parts, for a chunkserver. A message that is deferred counts as sent. */
-static int send_commands(struct connection *connection, const struct iovec *parts, int count, int64_t now) {
+static bool may_send(const struct connection *connection, const struct iovec *part, int64_t now) {
+    return connection->role == CHUNKSERVER ? chunkserver_may_send(connection, part, now)
+                                           : message_type(part) != DISCARDED;
+}
+
+/* Like send_parts, but a command that is deferred and a reply that is discarded count as sent. */
+static int send_messages(struct connection *connection, const struct iovec *parts, int count, int64_t now) {
     int done = 0;
     while (done < count) {
         int passing = connection->in_message ? 1 : 0;
-        while (done + passing < count && chunkserver_may_send(connection, &parts[done + passing], now)) {
+        while (done + passing < count && may_send(connection, &parts[done + passing], now)) {
             passing++;
         }
         if (passing > 0) {
@@ -292,7 +297,7 @@ static int send_commands(struct connection *connection, const struct iovec *part
                 return sent < 0 && done == 0 ? -1 : done + (sent < 0 ? 0 : sent);
             }
             done += sent;
-        } else if (chunkserver_defer(connection, &parts[done])) {
+        } else if (connection->role != CHUNKSERVER || chunkserver_defer(connection, &parts[done])) {
             connection->sent += (int64_t) parts[done++].iov_len;
         } else {
             connection->wait = FOR_AGENT;
@@ -341,8 +346,7 @@ ssize_t connection_write(struct connection *connection, const struct iovec *part
         connection->wait = FOR_AGENT; /* The proxy is about to offer the socket again. */
     } else if (cleared > 0) {
         changelog_flush(connection->role == CLIENT ? clearance.version : INT64_MAX);
-        done =
-            (connection->role == CHUNKSERVER ? send_commands : send_parts)(connection, parts, cleared, clearance.now);
+        done = send_messages(connection, parts, cleared, clearance.now);
     }
     if (done < 0) {
         return -1;

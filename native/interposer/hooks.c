@@ -157,6 +157,13 @@ EXPORTED ssize_t read(int fd, void *buffer, size_t capacity) {
         errno = EAGAIN; /* During a long operation, mfsmaster reads without polling (matoclserv_keep_alive). */
         return -1;
     }
+    if (connection != NULL && connection->role == CLIENT) {
+        const size_t inserted = conversions_read(&connection->client, buffer, capacity);
+        if (inserted > 0) {
+            return (ssize_t) inserted;
+        }
+        capacity = client_limit_read(&connection->client, capacity);
+    }
     ssize_t length = syscall(SYS_read, (long) fd, buffer, capacity);
     if (active && length == 1 && main_loop_postpones_signal(fd, *(const uint8_t *) buffer)) {
         errno = EAGAIN;

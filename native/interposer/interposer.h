@@ -11,6 +11,7 @@
  * dependencies.c  determines the entries for which the reply to a query waits
  * early_opens.c   determines whether an open for reading waits for its own entry
  * records.c       records the replies to changes of names, for the next leader
+ * conversions.c   makes mfsmaster log the conversions of flocks
  * chunkserver.c   defers single messages to a chunkserver, and refuses one whose address would move
  * loans.c         lends the sockets of clients to the recovery proxy, and takes them back
  * main_loop.c     waits for mfsmaster's descriptors and for the acknowledgements
@@ -78,8 +79,13 @@ enum {
     CLTOMA_FUSE_GETXATTR = 478,
     CLTOMA_FUSE_CREATE = 482,
     CLTOMA_FUSE_GETFACL = 488,
+    CLTOMA_FUSE_FLOCK = 492,
+    CLTOMA_FUSE_POSIX_LOCK = 494,
     MATOCL_FUSE_TIME_SYNC = 705,
 };
+
+/* Replaces the type of a message in mfsmaster's output that the client must not get. */
+#define DISCARDED UINT32_MAX
 
 #define STATUS_OK 0
 #define STATUS_REPLY_BYTES 5 /* id:32 status:8 */
@@ -167,6 +173,8 @@ struct reply {
 /* A thread of a mount. All its requests have the same message ID (mastercomm.c, fs_get_my_threc). */
 struct thread {
     uint32_t id;
+    enum { NO_CONVERSION, CONVERSION_DUE, CONVERSION_REPEATED } conversion;
+    uint64_t owner;         /* of a request for a flock */
     int64_t recorded;       /* the entry of its last reply, if that was recorded; otherwise 0 */
     struct request request; /* the request whose reply mfsmaster has not offered yet */
 };
@@ -188,6 +196,7 @@ struct client {
     uint8_t input[MAX_REQUEST_BYTES];
     uint64_t received;
 
+    int due_conversions; /* the number of threads with CONVERSION_DUE */
     struct thread threads[MAX_THREADS];
 };
 
@@ -295,6 +304,7 @@ bool entry_parse(const char *line, size_t length, struct entry *entry);
 /* client.c */
 bool client_awaits_registration(const struct client *client);
 bool client_awaits_change(const struct client *client);
+size_t client_limit_read(const struct client *client, size_t capacity);
 void client_scan_input(struct client *client, const uint8_t *bytes, size_t length);
 int64_t client_scan_output(struct client *client, const struct iovec *part);
 
@@ -317,6 +327,15 @@ void records_add_receipt(uint32_t session, int64_t version);
 void records_expect_unmount(uint32_t session);
 void records_scan_input(struct metalogger *metalogger, const uint8_t *bytes, size_t length);
 void records_list_unsent(struct metalogger *metalogger, struct iovec parts[2]);
+
+/* conversions.c */
+void conversions_add_entry(const struct entry *entry);
+bool conversions_is_candidate(const struct client *client, uint32_t type, uint64_t length);
+uint64_t conversions_owner(const struct client *client);
+bool conversions_on_reply(struct client *client, struct thread *thread, struct reply reply);
+bool conversions_is_own_reply(struct reply reply);
+bool conversions_has_input(const struct client *client);
+size_t conversions_read(struct client *client, uint8_t *buffer, size_t capacity);
 
 /* connection.c */
 struct connection *connection_find(int fd);

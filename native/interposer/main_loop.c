@@ -137,6 +137,12 @@ static bool update_parking(struct connection *connection, int events, int64_t no
     return connection->parked;
 }
 
+/* Returns whether mfsmaster waits for input that conversions.c has. The connection may be NULL. */
+static bool has_own_input(const struct connection *connection, int events) {
+    return connection != NULL && connection->role == CLIENT && (events & POLLIN) != 0
+        && conversions_has_input(&connection->client);
+}
+
 /* Reports the events of the parked connections in mfsmaster's set, and returns for how many it has done so. */
 static int wake_parked(struct pollfd *set, int64_t now) {
     struct epoll_event events[MAX_WAKEUPS];
@@ -266,7 +272,10 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
             if (connection->loan.state == DUE) {
                 events &= ~POLLIN;
             }
-            if (update_parking(connection, events, clearance.now)) {
+            if (has_own_input(connection, events)) {
+                main_loop_unpark(connection);
+                timeout_millis = 0;
+            } else if (update_parking(connection, events, clearance.now)) {
                 continue;
             }
         }
@@ -309,11 +318,12 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
     signal_at = signals->fd < 0 ? signal_at : 0;
     int ready = own[PARKING_POSITION].revents != 0 ? wake_parked(set, clearance.now) : 0;
     for (nfds_t i = 0; i < polled_count; i++) {
-        if (polled[i].fd >= 0 && polled[i].fd == agent_awaited_listener()) {
+        struct connection *connection = connection_find(polled[i].fd);
+        if ((polled[i].fd >= 0 && polled[i].fd == agent_awaited_listener())
+            || has_own_input(connection, polled[i].events)) {
             polled[i].revents |= POLLIN;
         }
         if (polled[i].revents != 0) {
-            struct connection *connection = connection_find(polled[i].fd);
             if (connection != NULL) {
                 connection->active_at = clearance.now;
             }

@@ -3,6 +3,7 @@
  * runs twice, and the results must not depend on how the client's bytes are split into reads.
  */
 #include "../interposer/client.c"
+#include "../interposer/conversions.c"
 #include "../interposer/dependencies.c"
 #include "../interposer/early_opens.c"
 #include "../interposer/entry.c"
@@ -67,6 +68,7 @@ static void add_line(const char *line, size_t length) {
     if (parsed && entry.version + 1 == status->end) {
         dependencies_add_entry(&entry);
         records_add_entry(&entry);
+        conversions_add_entry(&entry);
     } else {
         dependencies_add_barrier();
     }
@@ -102,6 +104,7 @@ static int64_t scan_output(struct client *client, const struct iovec *part, stru
 static void reset(void) {
     memset(versions, 0, sizeof versions);
     memset(recent_entries + FIRST_VERSION, 0, MAX_STEPS * sizeof *recent_entries);
+    memset(flock_entries, 0, sizeof flock_entries);
     barrier = last_change = first_version = 0;
     created_inode = NO_NUMBER;
     early_opens_reset();
@@ -122,6 +125,9 @@ static void run(const uint8_t *input, const uint8_t *end, bool is_split, struct 
             }
         } else if (step == REPLY || step == RAW_OUTPUT) {
             result->needed[i] = scan_output(&client, &part, result);
+            uint8_t inserted[OWN_REQUESTS_BYTES];
+            const bool has_input = conversions_has_input(&client);
+            CHECK(conversions_read(&client, inserted, sizeof inserted) == (has_input ? sizeof inserted : 0));
         } else {
             add_line(part.iov_base, part.iov_len);
         }

@@ -654,6 +654,88 @@ static void slow_mount_can_send_until_it_has_read_all_replies_of_a_closed_connec
     CHECK(turn() == 0 && fcntl(fd, F_GETFD) < 0);
 }
 
+/* Conversions of flocks */
+
+#define OWNER "0xfedcba9876543210:8"
+#define EXCLUSIVE_ENTRY "1|FLOCK(20,7,18364758544493064720,W)"
+#define EMPTY_RANGE " 0xffffffffffffffff:8 0xffffffffffffffff:8"
+
+static const struct exchange TRY_TO_LOCK = {CLTOMA_FUSE_FLOCK, "20 5 " OWNER " 3:1", "0:1"};
+
+/* Requires that mfsmaster finds the requests for TRY_TO_LOCK without waiting, and nothing else. */
+static void read_conversion(void) {
+    uint8_t expected[4 * MESSAGE_BYTES];
+    size_t length = build(expected, CLTOMA_FUSE_POSIX_LOCK, 0, "20 0 " OWNER " 0 2:1 2:1" EMPTY_RANGE);
+    length += build(expected + length, CLTOMA_FUSE_POSIX_LOCK, 0, "20 0 " OWNER " 0 2:1 0:1" EMPTY_RANGE);
+    length += build(expected + length, CLTOMA_FUSE_FLOCK, 1, "20 0 " OWNER " 3:1");
+    test_time += SECOND / 10; /* An idle connection must not be parked. */
+    CHECK(turn() > 0 && turn_within(TIMEOUT_MILLIS) > 0 && (mount->revents & POLLIN) != 0);
+    CHECK(read(mount->fd, received, sizeof received) == (ssize_t) length && memcmp(received, expected, length) == 0);
+}
+
+/* Requires that the client gets exactly one reply, and only with the entries. */
+static void finish_conversion(void) {
+    uint8_t expected[MESSAGE_BYTES];
+    for (int i = 0; i < 2; i++) {
+        append("1|POSIXLOCK(20,7,1,W,9,9,0)");
+        offer(mount, CLTOMA_FUSE_POSIX_LOCK + 1, 0, "0:1");
+    }
+    CHECK(!offer(mount, CLTOMA_FUSE_FLOCK + 1, 1, "0:1"));
+    release(next_version - 1);
+    CHECK(mount->unread == 0);
+    release(next_version);
+    const size_t length = build(expected, CLTOMA_FUSE_FLOCK + 1, 1, "0:1");
+    CHECK(receive_all(mount, received) == length && memcmp(received, expected, length) == 0);
+    CHECK(mount->written == output_end(mount) && turn() == 0);
+}
+
+static void unlogged_conversion_is_confirmed_only_after_its_entries_are_released(void) {
+    receive_all(mount, received);
+    for (int i = 0; i < 2; i++) {
+        passes_to(mount, TRY_TO_LOCK);
+        read_conversion();
+        finish_conversion();
+    }
+}
+
+static void logged_or_refused_or_blocking_flock_is_not_repeated(void) {
+    receive_all(mount, received);
+    change(TRY_TO_LOCK, EXCLUSIVE_ENTRY);
+    release(next_version);
+    CHECK(passes_to(mount, (struct exchange) {CLTOMA_FUSE_FLOCK, TRY_TO_LOCK.request, "45:1"}));
+    CHECK(passes_to(mount, (struct exchange) {CLTOMA_FUSE_FLOCK, "20 5 " OWNER " 4:1", "0:1"}));
+    CHECK(receive_all(mount, received) == 3 * (HEADER_BYTES + STATUS_REPLY_BYTES) && turn() == 0);
+}
+
+static void earlier_entry_of_the_same_owner_does_not_hide_a_conversion(void) {
+    receive_all(mount, received);
+    append(EXCLUSIVE_ENTRY);
+    passes_to(mount, TRY_TO_LOCK);
+    read_conversion();
+    finish_conversion();
+    change(TRY_TO_LOCK, "1|FLOCK(20,7,18364758544493064721,W)");
+    read_conversion();
+    finish_conversion();
+}
+
+static void conversion_is_inserted_between_two_requests_even_of_an_opaque_client(void) {
+    uint8_t bytes[2 * MESSAGE_BYTES];
+    const size_t length = build(bytes, CLTOMA_FUSE_GETATTR, 0, "20");
+    build(bytes + length, CLTOMA_FUSE_STATFS, 2, "");
+    receive_all(mount, received);
+    request(mount, TRY_TO_LOCK.type, 1, TRY_TO_LOCK.request);
+    deliver(mount, bytes, HEADER_BYTES + 1);
+    offer(mount, TRY_TO_LOCK.type + 1, 1, TRY_TO_LOCK.reply);
+    CHECK(turn() == 0);
+    const size_t rest = length + 3; /* up to the end of the second request */
+    CHECK(send(mount->remote, bytes + HEADER_BYTES + 1, rest, 0) == (ssize_t) rest);
+    await_input(mount->fd);
+    CHECK(read(mount->fd, received, sizeof received) == (ssize_t) (length - HEADER_BYTES - 1));
+    read_conversion();
+    CHECK(read(mount->fd, received, sizeof received) == HEADER_BYTES + 4);
+    finish_conversion();
+}
+
 static void run(const char *name, void (*test)(void)) {
     char directory[] = "/tmp/mfsha-interposer-XXXXXX";
     printf("%s\n", name);
@@ -718,6 +800,10 @@ int main(void) {
     RUN(entry_is_written_after_its_record_and_before_mfsmaster_waits);
     RUN(entry_is_written_before_any_output_that_can_depend_on_it);
     RUN(full_buffer_keeps_all_entries_in_order);
+    RUN(unlogged_conversion_is_confirmed_only_after_its_entries_are_released);
+    RUN(logged_or_refused_or_blocking_flock_is_not_repeated);
+    RUN(earlier_entry_of_the_same_owner_does_not_hide_a_conversion);
+    RUN(conversion_is_inserted_between_two_requests_even_of_an_opaque_client);
     RUN(reload_waits_for_a_reply_that_is_held_for_seconds);
     RUN(reload_waits_for_a_change_that_mfsmaster_has_only_read);
     RUN(client_cannot_postpone_a_reload_for_ever);

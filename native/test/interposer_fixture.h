@@ -76,6 +76,7 @@ static ssize_t limited_writev(int fd, const struct iovec *parts, int count) {
 #include "../interposer/changelog.c"
 #include "../interposer/chunkserver.c"
 #include "../interposer/client.c"
+#include "../interposer/conversions.c"
 #include "../interposer/dependencies.c"
 #include "../interposer/early_opens.c"
 #include "../interposer/entry.c"

@@ -1,5 +1,6 @@
 /* Fuzzes the interposer's changelog scanner. Its result must not depend on how the text is split into writes. */
 #include "../interposer/changelog.c"
+#include "../interposer/conversions.c"
 #include "../interposer/dependencies.c"
 #include "../interposer/early_opens.c"
 #include "../interposer/entry.c"

@@ -91,6 +91,8 @@ final class InterposerVariantsIT {
             each metalogger gets records; && !metalogger->differs; && true
             a partial record is repeated; sent % size != 0; false
             the file precedes the record; CLIENT ? clearance.version; CLIENT ? INT64_MAX
+            an earlier entry hides a conversion; slot->version >= thread->request.since; true
+            a conversion splits a request; > 0 && client->received == 0; > 0
             a reply precedes the file; CLIENT ? clearance.version; CLIENT ? 0
             """)
     void nativeTestRevealsWrongRule(String name, String text, String replacement) throws Exception {

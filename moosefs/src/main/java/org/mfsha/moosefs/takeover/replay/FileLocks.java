@@ -24,7 +24,7 @@ import org.mfsha.moosefs.files.ChangelogOperation;
  * Such a grant proves what the leader did: it converted an exclusive flock to a shared one (flocklocks.c,
  * FLOCK_TRY_SHARED), or dropped the POSIX locks of a file whose RELEASE or SESDEL entry is still to come (posixlocks.c,
  * posix_lock_file_closed). The rules for a replay are those of flock_mr_change and posix_lock_mr_change, 3.0.117 to
- * 4.59.2. Not thread-safe.
+ * 4.59.2. The interposer also has each conversion of a flock logged; see {@link #convert}. Not thread-safe.
  */
 final class FileLocks {
     /** The end of a lock on a whole file. Offsets are unsigned. */
@@ -84,6 +84,9 @@ final class FileLocks {
     /** Files that had too many locks. Their entries pass unchecked, as all do once {@link #overflowed}. */
     private final Set<Long> untracked = new HashSet<>();
 
+    /** The inodes in {@link #granted} for which the type of the leader's flock is known from {@link #convert}. */
+    private final Set<Long> converted = new HashSet<>();
+
     private boolean overflowed;
     private int size;
 
@@ -130,6 +133,40 @@ final class FileLocks {
             put(replayed, inode, applied(present, lock, unlock));
         }
         cleanUp(inode);
+        return replays;
+    }
+
+    /**
+     * Gives the leader's flock of an owner the type of the argument. Like a non-blocking request, this has no effect
+     * unless that owner is the only holder.
+     */
+    void convert(long inode, Lock lock) {
+        Collection<Lock> leaderLocks = granted.getOrDefault(inode, replayed.getOrDefault(inode, List.of()));
+        if (leaderLocks.size() == 1 && owners(leaderLocks).contains(lock.owner)) {
+            put(granted, inode, List.of(lock));
+        }
+        // A conversion to a shared lock is logged after the grants to the readers that have waited for it.
+        if (granted.containsKey(inode)) {
+            converted.add(inode);
+            cleanUp(inode);
+        }
+    }
+
+    /**
+     * Applies an unlock from {@link #corrections}, and returns whether mfsmaster can replay it. The owner still holds
+     * its locks, so they are granted again even if the changelog ends here.
+     */
+    boolean unlockForCorrection(long inode, Lock lock) {
+        if (!isTracked(inode)) {
+            return true;
+        }
+        Collection<Lock> present = replayed.getOrDefault(inode, List.of());
+        boolean replays = replays(present, lock, true);
+        if (replays) {
+            put(granted, inode, List.copyOf(granted.getOrDefault(inode, present)));
+            put(replayed, inode, applied(present, lock, true));
+            cleanUp(inode);
+        }
         return replays;
     }
 
@@ -236,18 +273,19 @@ final class FileLocks {
 
     /**
      * Drops the state of a file that is no longer needed, and enforces the memory limits. A flock whose holders are
-     * correct is not corrected: its sole holder may have made it exclusive again without an entry, and it is safer to
-     * block another reader.
+     * correct is only corrected after a logged conversion. Under a leader without the interposer, its sole holder may
+     * have made it exclusive again without an entry, and it is safer to block another reader.
      */
     private void cleanUp(long inode) {
         Collection<Lock> present = replayed.getOrDefault(inode, List.of());
         Collection<Lock> leaderLocks = granted.get(inode);
         if (leaderLocks != null
                 && leaderLocks.size() == present.size()
-                && (kind == Kind.FLOCK
+                && (kind == Kind.FLOCK && !converted.contains(inode)
                         ? owners(leaderLocks).equals(owners(present))
                         : inOrder(leaderLocks).equals(inOrder(present)))) {
             size -= requireNonNull(granted.remove(inode)).size();
+            converted.remove(inode);
         }
         if (kind == Kind.POSIXLOCK && present.size() > MAX_LOCKS_PER_FILE && !overflowed) {
             untracked.add(inode);
@@ -284,7 +322,10 @@ final class FileLocks {
         return size;
     }
 
-    /** Returns the changelog operations that make the locks of the replaying mfsmaster match the leader's. */
+    /**
+     * Returns the changelog operations that make the locks of the replaying mfsmaster match the leader's. The owner in
+     * an unlock has a leading zero, which mfsmaster ignores (restore.c, GETU64); see {@link #isCorrection}.
+     */
     List<String> corrections() {
         List<String> operations = new ArrayList<>();
         granted.forEach((inode, locks) -> {
@@ -296,8 +337,13 @@ final class FileLocks {
         return operations;
     }
 
+    /** Returns whether the owner in an unlock shows that the entry is one of the {@link #corrections}. */
+    static boolean isCorrection(String owner) {
+        return owner.length() > 1 && owner.startsWith("0");
+    }
+
     private String format(long inode, Lock lock, char command) {
-        String owner = Long.toUnsignedString(lock.owner.id);
+        String owner = (command == 'U' ? "0" : "") + Long.toUnsignedString(lock.owner.id);
         if (kind == Kind.FLOCK) {
             return ChangelogOperation.FLOCK.format(inode, lock.owner.session, owner, command);
         }

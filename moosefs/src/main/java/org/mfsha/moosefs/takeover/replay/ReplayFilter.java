@@ -33,6 +33,8 @@ import org.mfsha.moosefs.takeover.tracking.TolerantReader;
  *   <li>File locks that conflict with the replayed state; see {@link FileLocks}. {@link #corrections} grants them at a
  *       takeover.
  *   <li>POSIX locks whose range is empty or reversed, which corrupt mfsmaster's list of ranges (posixlocks.c).
+ *   <li>The entries with which the interposer has the conversion of a flock logged
+ *       ({@code native/interposer/conversions.c}). {@link #corrections} applies it at a takeover.
  *   <li>The opening of a file that the session has open, and the closing of one that it has not. A client causes them
  *       by listing an inode twice (openfiles.c, of_sync).
  *   <li>The changes of a session that the checkpoint lacks: a closed session is not saved, although it can be resumed
@@ -242,12 +244,22 @@ public final class ReplayFilter {
                 posix ? Long.parseUnsignedLong(arguments.get(4)) : 0,
                 posix ? Long.parseUnsignedLong(arguments.get(5)) : FileLocks.END_OF_FILE,
                 posix ? entry.number(6) : 0);
+        boolean unlock = arguments.get(3).equals("U");
+        if (lock.start() == FileLocks.END_OF_FILE && lock.end() == FileLocks.END_OF_FILE) {
+            if (!unlock) {
+                flocks.convert(entry.number(0), new Lock(lock.owner(), lock.exclusive(), 0, FileLocks.END_OF_FILE, 0));
+                limitMemory();
+            }
+            return false;
+        }
         if (Long.compareUnsigned(lock.start(), lock.end()) >= 0) {
             maskedInvalidLock = true;
             return false;
         }
-        boolean replays = (posix ? posixLocks : flocks)
-                .change(entry.number(0), lock, arguments.get(3).equals("U"));
+        FileLocks table = posix ? posixLocks : flocks;
+        boolean replays = unlock && FileLocks.isCorrection(arguments.get(2))
+                ? table.unlockForCorrection(entry.number(0), lock)
+                : table.change(entry.number(0), lock, unlock);
         limitMemory();
         return replays;
     }
@@ -270,7 +282,7 @@ public final class ReplayFilter {
     }
 
     /**
-     * Returns the entries that grant the locks that are still held but whose original entries were masked. The caller
+     * Returns the entries that grant or convert the locks that are still held but whose entries were masked. The caller
      * appends them before mfsmaster starts serving, and passes them to {@link #accept} like any others.
      *
      * @param version the version of the first entry

@@ -146,7 +146,7 @@ final class ReplayFilterTest {
     void masksASharedFlockAfterASilentConversionAndGrantsItAtTheTakeover() {
         assertThat(masked("FLOCK(9,2,8,R)")).hasSize(1);
 
-        assertThat(corrections()).containsExactly("FLOCK(9,1,7,U)", "FLOCK(9,1,7,R)", "FLOCK(9,2,8,R)");
+        assertThat(corrections()).containsExactly("FLOCK(9,1,07,U)", "FLOCK(9,1,7,R)", "FLOCK(9,2,8,R)");
         assertThat(masked(corrections())).isEmpty();
         assertThat(filter.lacksLocks()).isFalse();
     }
@@ -157,6 +157,57 @@ final class ReplayFilterTest {
 
         assertThat(corrections()).isEmpty();
         assertThat(masked("FLOCK(9,1,7,U)")).isEmpty();
+    }
+
+    /** Passes the entries that the interposer causes for a conversion by an owner of session 1. */
+    private void convert(int inode, int owner, char type) {
+        String format = "POSIXLOCK(%d,1,%d,%c,18446744073709551615,18446744073709551615,0)";
+        assertThat(masked(format.formatted(inode, owner, type), format.formatted(inode, owner, 'U')))
+                .hasSize(2);
+    }
+
+    @Test
+    void appliesLoggedConversionsInBothDirectionsAtTheTakeover() {
+        masked("FLOCK(5,1,1,R)");
+        convert(5, 1, 'W');
+        convert(9, 7, 'R');
+
+        assertThat(corrections())
+                .containsExactly("FLOCK(5,1,01,U)", "FLOCK(5,1,1,W)", "FLOCK(9,1,07,U)", "FLOCK(9,1,7,R)");
+        assertThat(masked(corrections())).isEmpty();
+        assertThat(filter.lacksLocks()).isFalse();
+    }
+
+    @Test
+    void correctsNothingAfterAConversionThatIsUndoneOrReleasedOrImpossible() {
+        convert(9, 7, 'R');
+        convert(9, 7, 'W');
+        masked("FLOCK(5,1,1,R)", "FLOCK(6,1,1,R)", "FLOCK(6,2,1,R)", "FLOCK(7,2,1,R)");
+        List.of(5, 6, 7, 8).forEach(inode -> convert(inode, 1, 'W'));
+        masked("FLOCK(5,1,1,U)");
+
+        assertThat(filter.lacksLocks()).isFalse();
+    }
+
+    @Test
+    void keepsALoggedConversionToSharedAfterAnotherReaderHasLeft() {
+        masked("FLOCK(9,2,8,R)");
+        convert(9, 7, 'R');
+        masked("FLOCK(9,2,8,U)");
+
+        assertThat(corrections()).containsExactly("FLOCK(9,1,07,U)", "FLOCK(9,1,7,R)");
+    }
+
+    @Test
+    void finishesTheCorrectionsOfALeaderThatFailedBetweenThem() {
+        masked("POSIXLOCK(5,1,1,W,0,9,3)", "POSIXLOCK(5,2,1,W,20,30,4)");
+
+        assertThat(masked("FLOCK(9,1,07,U)", "POSIXLOCK(5,1,01,U," + WHOLE_FILE + ",0)"))
+                .isEmpty();
+
+        assertThat(corrections()).contains("FLOCK(9,1,7,W)", "POSIXLOCK(5,1,1,W,0,9,3)");
+        assertThat(masked(corrections())).isEmpty();
+        assertThat(filter.lacksLocks()).isFalse();
     }
 
     @Test
