@@ -18,6 +18,7 @@ import org.mfsha.moosefs.recovery.clients.Phase;
 import org.mfsha.moosefs.recovery.clients.Request;
 import org.mfsha.moosefs.recovery.clients.Sessions;
 import org.mfsha.moosefs.recovery.clients.Suspension;
+import org.mfsha.moosefs.recovery.clients.Wait;
 import org.mfsha.moosefs.recovery.commands.ChunkCommands;
 import org.mfsha.moosefs.recovery.handover.Handover;
 import org.mfsha.moosefs.recovery.late.LateMounts;
@@ -38,10 +39,10 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * Passes each event of a recovery to the protections, and combines their decisions. It has no rule of its own, apart
  * from the order in which it calls them. Each protection has a package, and a section in docs/internals/recovery.md.
  *
- * <p>{@link #onRequest} lists the protections that answer a request themselves, {@link #delays} those that delay it,
+ * <p>{@link #onRequest} lists the protections that answer a request themselves, {@link #waitOf} those that delay it,
  * {@link #forward} those that change it, and {@link #onReply} those that retry or correct its reply. Everything else
- * passes unchanged. A delayed request never delays another one. Each request gets exactly one reply, and is repeated
- * only after the master has refused it, or if it changes nothing.
+ * passes unchanged. A delayed request delays no other, except for its mount's locks on files that others have changed.
+ * Each request gets exactly one reply, and is repeated only after the master has refused it, or if it changes nothing.
  *
  * <p>Clients are not trusted. A read-only session never delays a write, and no session can prolong the recovery beyond
  * the timeouts of the {@link Handover}.
@@ -98,7 +99,7 @@ public final class RecoveryPolicy {
         late = new LateMounts(inherited, previous.mounts().disconnectedFor(), sessions, phase);
         locks = new ChunkLocks(inherited, complete, sessions, phase, now);
         registration = new UnregisteredChunks(phase, now);
-        caches = new Caches(inherited, sessions, late, phase);
+        caches = new Caches(inherited, sessions, locks, late, phase);
         appends = new Appends(
                 inherited, previous.withKnownReservations(), previous.restored(), sessions, locks, late, phase, now);
         resends = new Resends(inherited.changes(), previous.absent().unrecorded(), delivered, sessions, phase);
@@ -132,6 +133,7 @@ public final class RecoveryPolicy {
         clients.add(client);
         handover.connected(session);
         late.add(client, now);
+        caches.add(client, now);
         // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c).
         if (accepted.isReconnection() || handover.isAwaited(session) || late.contains(session)) {
             client.isolate(() -> resume(client, now));
@@ -258,17 +260,32 @@ public final class RecoveryPolicy {
 
     /** Returns whether any protection needs the request to wait in the proxy. */
     private boolean delays(Request request, long now) {
-        return registration.delaysRetry(request, now)
-                || caches.delays(request, now)
+        Wait wait = waitOf(request, now);
+        caches.waits(request, wait, now);
+        return wait != Wait.NONE;
+    }
+
+    private Wait waitOf(Request request, long now) {
+        if (registration.delaysRetry(request, now)) {
+            return Wait.FOR_CHUNK;
+        }
+        if (caches.delaysLock(request, now)) {
+            return Wait.ORDINARY;
+        }
+        boolean added = caches.delaysTruncation(request, now)
                 || registration.delays(request, now)
                 || appends.delays(request, now)
                 || resends.delays(request, now)
-                || commands.delays(request)
-                || locks.delays(request, now);
+                || commands.delays(request);
+        return added ? Wait.ADDED : locks.waitOf(request, now);
     }
 
-    /** Sends a request to the master, with the changes that the protections need. */
+    /** Sends a request to the master, with the changes that the protections need, or delivers its held reply. */
     private void forward(Request request, long now) {
+        if (request.heldReply().isPresent()) {
+            deliver(request, request.heldReply().get(), now);
+            return;
+        }
         request.forwarded(registration.areRepliesFinal(), now);
         if (locks.needsNewLock(request)) {
             request.send(locks.forwardForNewLock(request));
@@ -328,8 +345,11 @@ public final class RecoveryPolicy {
             onChunkReply(request, appends.revokeIfOvertaken(request, reply), now);
         } else if (resends.discardsReply(request, reply, now)) {
             scheduler.requeue(request);
+        } else if (Messages.status(reply) == Messages.OK && caches.delaysLock(request, now)) {
+            request.hold(reply);
+            scheduler.delay(request);
         } else {
-            deliver(request, registration.adaptReply(request, reply));
+            deliver(request, caches.adaptReply(request, registration.adaptReply(request, reply), now), now);
         }
     }
 
@@ -344,7 +364,7 @@ public final class RecoveryPolicy {
         } else if (!querying) {
             commands.answered(request, reply);
             appends.answered(request, reply, now);
-            deliver(request, caches.adaptChunkReply(request, reply));
+            deliver(request, caches.adaptChunkReply(request, reply), now);
         }
         if (granted == 0) {
             scheduler.forwardDelayed(request.slot().orElseThrow(), now);
@@ -359,13 +379,15 @@ public final class RecoveryPolicy {
 
     private void retryLater(Request request, Packet reply, long now) {
         registration.refused(request, reply, now);
+        caches.waits(request, Wait.FOR_CHUNK, now);
         scheduler.delay(request);
     }
 
     /** Sends a reply that the protections have seen. What it has granted, such as a lock, stays in their tables. */
-    private void deliver(Request request, Packet reply) {
+    private void deliver(Request request, Packet reply, long now) {
         request.client().remove(request);
         registration.remove(request);
+        caches.remove(request, now);
         request.client().toClient(reply);
     }
 
@@ -380,6 +402,7 @@ public final class RecoveryPolicy {
         request.client().remove(request);
         scheduler.remove(request);
         registration.remove(request);
+        caches.remove(request, now);
         commands.remove(request);
         locks.remove(request, now);
         appends.remove(request, now);
@@ -407,7 +430,7 @@ public final class RecoveryPolicy {
     private void advanceRecovery(Client client, long now) {
         caches.offerInvalidations(client, now);
         if (late.isRecovering(client)
-                && caches.isRefreshed(client)
+                && caches.isCurrent(client, now)
                 && late.hasResentAll(client, now)
                 && !appends.awaitsWritesOf(client.session())) {
             late.recovered(client, now);
@@ -493,13 +516,15 @@ public final class RecoveryPolicy {
     }
 
     private void handOverIfDone(Client client, long now) {
-        if (!handover.mayLeave(client, this::needsProxy, now)) {
+        if (!handover.mayLeave(client, caches.isCurrent(client, now), this::needsProxy, now)) {
             return;
         }
+        caches.leaving(client, now);
         // Only a timeout leaves delayed requests. The client would wait for them for ever.
         client.requests().stream()
                 .filter(request -> !request.isInFlight())
-                .forEach(request -> request.send(request.packet()));
+                .forEach(request ->
+                        request.heldReply().ifPresentOrElse(client::toClient, () -> request.send(request.packet())));
         late.forget(client.session());
         remove(client, now);
         client.endpoint().handOver();

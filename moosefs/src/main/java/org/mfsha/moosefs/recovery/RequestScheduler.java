@@ -13,7 +13,7 @@ import org.mfsha.moosefs.recovery.protocol.Messages.Slot;
 
 /**
  * Queues the requests that must wait, and forwards each as soon as it need not. It knows no reason for a delay: the
- * policy asks the protections. A delayed request never delays another one.
+ * policy asks the protections.
  */
 final class RequestScheduler {
     /** Bounds the work for one reply. Further requests that wait for its chunk are left to the next tick. */

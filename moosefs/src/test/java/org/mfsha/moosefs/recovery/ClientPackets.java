@@ -147,6 +147,23 @@ public final class ClientPackets {
         return packet(441, buffer().putInt(id).putLong(chunk).putInt(1));
     }
 
+    public static Packet openReply(int id, int flags) {
+        return packet(431, attributes(buffer().putInt(id).put((byte) flags)));
+    }
+
+    /** Builds the master's notification that a write to this chunk has ended. */
+    public static Packet chunkChanged(int inode, int index) {
+        return packet(
+                702,
+                buffer().putInt(0)
+                        .putInt(inode)
+                        .putInt(index)
+                        .putLong(99)
+                        .putInt(1)
+                        .putLong(100)
+                        .put((byte) 0));
+    }
+
     public static Packet lengthChanged(int inode, long length) {
         return packet(703, buffer().putInt(0).putInt(inode).putLong(length));
     }

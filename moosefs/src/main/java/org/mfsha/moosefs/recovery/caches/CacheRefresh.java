@@ -1,6 +1,5 @@
 package org.mfsha.moosefs.recovery.caches;
 
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -16,7 +15,6 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.mfsha.moosefs.recovery.clients.Client;
-import org.mfsha.moosefs.recovery.clients.Request;
 import org.mfsha.moosefs.recovery.clients.TableSlots;
 import org.mfsha.moosefs.recovery.protocol.Messages;
 import org.mfsha.moosefs.recovery.protocol.Messages.Slot;
@@ -24,28 +22,15 @@ import org.mfsha.moosefs.wire.MooseConstants;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
- * Sends cache invalidations to one reconnected mount. Not thread-safe.
+ * Replaces the notifications that one reconnected mount has missed. Not thread-safe.
  *
- * <p>The mount applies them in their order on a separate thread, and does not confirm them (extrapackets.c, 3.0.117 and
- * 4.59.2). That thread also waits for each page that the kernel is reading, so it can be late by any time. The
- * invalidations therefore state nothing about a file, neither a chunk nor a length ({@link Messages#invalidation}).
+ * <p>The mount can apply an invalidation at any later time ({@link InvalidationQueue}). The invalidations therefore
+ * state nothing about a file, neither a chunk nor a length ({@link Messages#invalidation}).
  *
  * <p>If the proxy does not know what has changed, it invalidates all open files. It asks the master for the length of
  * each, only to learn how many invalidations the file needs.
- *
- * <p>A request for a file lock waits for the estimated time in which the mount applies the invalidations of that file.
- * If the estimate is too short, the holder of the lock can read what another mount has since overwritten. Plain MooseFS
- * has the same race with its own invalidations. No other request depends on the estimate.
  */
 final class CacheRefresh {
-    /** The time for the mount's thread to be scheduled on a busy host. */
-    static final long START_TIME = Duration.ofMillis(100).toNanos();
-
-    static final long TIME_PER_INVALIDATION = Duration.ofMillis(1).toNanos() / 2;
-
-    /** After this time, an invalidation counts as applied in any case. */
-    static final long MAX_TIME = Duration.ofSeconds(2).toNanos();
-
     /** Half of the requests that the interposer follows for one client (MAX_THREADS). */
     static final int MAX_QUERIES = 32;
 
@@ -69,10 +54,8 @@ final class CacheRefresh {
     /** The chunks of a file that have yet to be invalidated, up to but excluding {@code endIndex}. */
     private record Remainder(long nextIndex, long endIndex) {}
 
-    private record Sent(long at, long dueAt) {}
-
     private final Consumer<Packet> toMaster;
-    private final Consumer<Packet> toClient;
+    private final MountCache cache;
     private final boolean acceptsRanges;
 
     /** The single chunks that have yet to be invalidated. */
@@ -93,9 +76,6 @@ final class CacheRefresh {
     /** By inode. The most urgent file comes first. */
     private final LinkedHashMap<Long, Remainder> remainders = new LinkedHashMap<>();
 
-    /** The last invalidation of each file, until it counts as applied. The oldest comes first. */
-    private final LinkedHashMap<Long, Sent> unapplied = new LinkedHashMap<>();
-
     private boolean coversAllFiles;
     private boolean hasInvalidations;
     private int sentSinceTick;
@@ -103,16 +83,11 @@ final class CacheRefresh {
     /** Covers {@link #chunks} and the tables. */
     private final TableSlots slots = new TableSlots();
 
-    private long queueEndsAt;
-    private long readsEndAt;
-
     /** @param acceptsRanges whether the mount understands {@link Messages#rangeInvalidation} */
-    CacheRefresh(Consumer<Packet> toMaster, Consumer<Packet> toClient, boolean acceptsRanges, long now) {
+    CacheRefresh(Consumer<Packet> toMaster, MountCache cache, boolean acceptsRanges) {
         this.toMaster = toMaster;
-        this.toClient = toClient;
+        this.cache = cache;
         this.acceptsRanges = acceptsRanges;
-        this.queueEndsAt = now;
-        this.readsEndAt = now;
     }
 
     /** Starts to invalidate these chunks. Call this at most once. */
@@ -131,19 +106,15 @@ final class CacheRefresh {
         sendQueries();
     }
 
-    /** Returns whether a request for a lock must wait for the invalidations of its file, which then come next. */
-    boolean delays(Request request) {
-        if (isFinished() || !request.acquiresLock()) {
-            return false;
-        }
-        long inode = Messages.inode(request.packet());
+    /** Returns whether a file may have invalidations that have not been sent. They then come next. */
+    boolean expedites(long inode) {
         // The file may have had its turn already. Invalidating it again is cheaper than a list of all finished files.
         if (files.hasNext() && preferred.add(inode) && !isInProgress(inode)) {
             urgent.add(inode);
             sendQueries();
         }
         Optional.ofNullable(remainders.get(inode)).ifPresent(remainder -> remainders.putFirst(inode, remainder));
-        return !chunks.isEmpty() || isInProgress(inode) || unapplied.containsKey(inode);
+        return !chunks.isEmpty() || isInProgress(inode);
     }
 
     private boolean isInProgress(long inode) {
@@ -198,11 +169,12 @@ final class CacheRefresh {
 
     private void sendInvalidations(long now) {
         while (sentSinceTick < MAX_INVALIDATIONS_PER_TICK && !(chunks.isEmpty() && remainders.isEmpty())) {
-            Packet invalidation = chunks.isEmpty() ? nextOfWholeFile() : Messages.invalidation(chunks.remove());
             sentSinceTick++;
-            queueEndsAt = now + Math.max(0, queueEndsAt - now) + TIME_PER_INVALIDATION;
-            unapplied.putLast(Messages.inode(invalidation), new Sent(now, queueEndsAt + START_TIME));
-            toClient.accept(invalidation);
+            if (chunks.isEmpty()) {
+                cache.send(nextOfWholeFile(), now);
+            } else {
+                cache.invalidate(chunks.remove(), now);
+            }
         }
     }
 
@@ -216,37 +188,16 @@ final class CacheRefresh {
         return acceptsRanges ? Messages.rangeInvalidation(first) : Messages.invalidation(first);
     }
 
-    /**
-     * Sends further invalidations, and forgets those that the mount has had time to apply.
-     *
-     * @param requests the mount's unanswered requests
-     */
-    void tick(List<Request> requests, long now) {
+    /** Sends further invalidations. */
+    void tick(long now) {
         sentSinceTick = 0;
         sendInvalidations(now);
         sendQueries();
-        if (requests.stream().anyMatch(this::readsInvalidatedFile)) {
-            readsEndAt = now + START_TIME;
-        }
-        while (!unapplied.isEmpty() && isApplied(unapplied.firstEntry().getValue(), now)) {
-            unapplied.pollFirstEntry();
-        }
     }
 
-    private boolean readsInvalidatedFile(Request request) {
-        return request.type() == Messages.READ_CHUNK && unapplied.containsKey(Messages.inode(request.packet()));
-    }
-
-    private boolean isApplied(Sent sent, long now) {
-        return now - sent.at >= MAX_TIME || (now - sent.dueAt >= 0 && now - readsEndAt >= 0);
-    }
-
-    /**
-     * Returns the reply to deliver for a request that names a chunk. If the mount gets any invalidation, it may apply
-     * it after this reply; see {@link Messages#withLocationOfHole}.
-     */
-    Packet adapt(Packet reply) {
-        return hasInvalidations ? Messages.withLocationOfHole(reply) : reply;
+    /** Returns whether the mount has missed anything. */
+    boolean hasInvalidations() {
+        return hasInvalidations;
     }
 
     /** Returns whether the mount has missed writes of which the proxy has no list. */
@@ -255,16 +206,11 @@ final class CacheRefresh {
     }
 
     boolean isFinished() {
-        return chunks.isEmpty()
-                && !files.hasNext()
-                && urgent.isEmpty()
-                && queries.isEmpty()
-                && remainders.isEmpty()
-                && unapplied.isEmpty();
+        return chunks.isEmpty() && !files.hasNext() && urgent.isEmpty() && queries.isEmpty() && remainders.isEmpty();
     }
 
     int retainedBytes() {
-        int entries = preferred.size() + urgent.size() + queries.size() + remainders.size() + unapplied.size();
+        int entries = preferred.size() + urgent.size() + queries.size() + remainders.size();
         slots.holds(entries);
         return slots.bytes() + entries * BYTES_PER_TABLE_ENTRY;
     }

@@ -8,15 +8,20 @@ import org.mfsha.moosefs.recovery.clients.Client;
 import org.mfsha.moosefs.recovery.clients.Phase;
 import org.mfsha.moosefs.recovery.clients.Request;
 import org.mfsha.moosefs.recovery.clients.Sessions;
+import org.mfsha.moosefs.recovery.clients.Wait;
 import org.mfsha.moosefs.recovery.late.LateMountView;
+import org.mfsha.moosefs.recovery.locks.LockView;
 import org.mfsha.moosefs.recovery.protocol.Messages;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.wire.MooseConstants;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
- * Keeps mounts from reading old data from their caches. The master sends its notifications only to connected clients,
- * so the proxy replaces those that a mount has missed. Not thread-safe.
+ * Keeps mounts from reading old data from their caches. Not thread-safe.
+ *
+ * <p>The master sends its notifications only to connected clients, so the proxy replaces those that a mount has missed.
+ * A request that waits in the proxy can also keep its mount from applying any invalidation. While a mount may have old
+ * data of a file for either reason, it gets no lock on that file, and keeps no pages when it opens a file.
  */
 public final class Caches {
     /**
@@ -32,29 +37,42 @@ public final class Caches {
 
     private final InheritedState inherited;
     private final Sessions sessions;
+    private final LockView locks;
     private final LateMountView late;
     private final Phase phase;
     private final MissedInvalidations missed;
     private final BlockedFiles<Reader> blocked = new BlockedFiles<>();
 
+    /** Contains the connections whose mounts understand the proxy's invalidations. */
+    private final Map<Client, MountCache> mounts = new HashMap<>();
+
     /** Contains the connections that continue a session, if their mounts understand the proxy's invalidations. */
     private final Map<Client, CacheRefresh> refreshes = new HashMap<>();
 
     /** Creates the protection. */
-    public Caches(InheritedState inherited, Sessions sessions, LateMountView late, Phase phase) {
+    public Caches(InheritedState inherited, Sessions sessions, LockView locks, LateMountView late, Phase phase) {
         this.inherited = inherited;
         this.sessions = sessions;
+        this.locks = locks;
         this.late = late;
         this.phase = phase;
         this.missed = new MissedInvalidations(inherited);
     }
 
+    /** Adds a connection that the policy keeps. */
+    public void add(Client client, long now) {
+        if (client.isSupportedVersion()) {
+            mounts.put(client, new MountCache(client, sessions, locks, now));
+        }
+    }
+
     /** Starts the invalidations for a connection that continues a session of the previous master. */
     public void resumed(Client client, long now) {
-        if (!client.isSupportedVersion()) {
+        MountCache cache = mounts.get(client);
+        if (cache == null) {
             return;
         }
-        var refresh = new CacheRefresh(client::toMaster, client::toClient, client.acceptsRanges(), now);
+        var refresh = new CacheRefresh(client::toMaster, cache, client.acceptsRanges());
         refreshes.put(client, refresh);
         if (!phase.isHandingOver()) {
             refresh.invalidate(missed.of(client.session()), now);
@@ -72,17 +90,33 @@ public final class Caches {
                         || (missed.mayBeIncomplete() && sessions.haveHadTimeToReconnect(now)));
     }
 
-    /**
-     * Returns whether a request must wait. A request for a file lock waits for the invalidations of its file, and a
-     * truncation for the other mounts that have the file open.
-     */
-    public boolean delays(Request request, long now) {
-        if (request.truncates()) {
-            return !reachesAllCaches(Messages.inode(request.packet()), now);
+    /** Returns whether a request for a file lock, or the reply that grants it, must wait for invalidations. */
+    public boolean delaysLock(Request request, long now) {
+        if (!request.acquiresLock()) {
+            return false;
         }
+        long inode = Messages.inode(request.packet());
         return refreshOf(request.client())
-                .filter(refresh -> refresh.delays(request))
-                .isPresent();
+                        .filter(refresh -> refresh.expedites(inode))
+                        .isPresent()
+                || cacheOf(request.client())
+                        .filter(cache -> cache.mayHaveOldData(inode, now))
+                        .isPresent();
+    }
+
+    /** Returns whether a truncation must wait for the other mounts that have the file open. */
+    public boolean delaysTruncation(Request request, long now) {
+        return request.truncates() && !reachesAllCaches(Messages.inode(request.packet()), now);
+    }
+
+    /** Records why a request waits now, or that it does not. */
+    public void waits(Request request, Wait wait, long now) {
+        cacheOf(request.client()).ifPresent(cache -> cache.waits(request, wait, now));
+    }
+
+    /** Forgets a request that has been answered or abandoned. */
+    public void remove(Request request, long now) {
+        cacheOf(request.client()).ifPresent(cache -> cache.remove(request, now));
     }
 
     private boolean reachesAllCaches(long inode, long now) {
@@ -103,9 +137,18 @@ public final class Caches {
         return missed.forwardEnd(message, refresh != null && refresh.coversAllFiles());
     }
 
-    /** Handles a message from the master. Returns whether it answers a query of this class, and must be dropped. */
+    /** Handles a message from the master. Returns whether the mount must not get it. */
     public boolean consumes(Client client, Packet reply, long now) {
-        return refreshOf(client).filter(refresh -> refresh.onReply(reply, now)).isPresent();
+        return Messages.isNotification(reply)
+                ? cacheOf(client).filter(cache -> cache.replaces(reply, now)).isPresent()
+                : refreshOf(client)
+                        .filter(refresh -> refresh.onReply(reply, now))
+                        .isPresent();
+    }
+
+    /** Returns the reply to deliver for a request without a {@link Request#slot}. */
+    public Packet adaptReply(Request request, Packet reply, long now) {
+        return isCurrent(request.client(), now) ? reply : Messages.withoutKeptPages(reply);
     }
 
     /** Records any reply to a request. An absent mount misses the notification of a truncation. */
@@ -121,7 +164,14 @@ public final class Caches {
         if (granted != 0) {
             missed.written(request.session(), request.slot().orElseThrow(), granted);
         }
-        return refreshOf(request.client()).map(refresh -> refresh.adapt(reply)).orElse(reply);
+        // The mount may apply an invalidation after this reply.
+        boolean getsInvalidations = refreshOf(request.client())
+                        .filter(CacheRefresh::hasInvalidations)
+                        .isPresent()
+                || cacheOf(request.client())
+                        .filter(MountCache::getsInvalidations)
+                        .isPresent();
+        return getsInvalidations ? Messages.withLocationOfHole(reply) : reply;
     }
 
     /** Call this in each tick, before the delayed requests are reconsidered. */
@@ -134,24 +184,44 @@ public final class Caches {
      * the memory or the time of one tick.
      */
     public void offerInvalidations(Client client, long now) {
-        refreshOf(client)
-                .filter(refresh -> !refresh.isFinished())
-                .ifPresent(refresh -> client.endpoint().offer(time -> refresh.tick(client.requests(), time), now));
+        cacheOf(client).ifPresent(cache -> {
+            if (!isCurrent(client, now)) {
+                client.endpoint().offer(time -> advance(client, cache, time), now);
+            }
+            cache.expire(now);
+        });
+    }
+
+    private void advance(Client client, MountCache cache, long now) {
+        refreshOf(client).ifPresent(refresh -> refresh.tick(now));
+        cache.advance(now);
     }
 
     /** Returns whether the mount has had time to apply all its invalidations. */
-    public boolean isRefreshed(Client client) {
-        return refreshOf(client).map(CacheRefresh::isFinished).orElse(true);
+    public boolean isCurrent(Client client, long now) {
+        return refreshOf(client).map(CacheRefresh::isFinished).orElse(true)
+                && cacheOf(client).map(cache -> cache.isCurrent(now)).orElse(true);
+    }
+
+    /** Sends what a connection must get before its handover, which a timeout can force. */
+    public void leaving(Client client, long now) {
+        cacheOf(client).ifPresent(cache -> cache.releaseAll(now));
     }
 
     /** Returns the approximate memory held for a connection, in bytes. */
     public int retainedBytes(Client client) {
-        return refreshOf(client).map(CacheRefresh::retainedBytes).orElse(0);
+        return refreshOf(client).map(CacheRefresh::retainedBytes).orElse(0)
+                + cacheOf(client).map(MountCache::retainedBytes).orElse(0);
     }
 
     /** Forgets a connection that has ended or has been handed over. */
     public void remove(Client client) {
         refreshes.remove(client);
+        mounts.remove(client);
+    }
+
+    private Optional<MountCache> cacheOf(Client client) {
+        return Optional.ofNullable(mounts.get(client));
     }
 
     private Optional<CacheRefresh> refreshOf(Client client) {

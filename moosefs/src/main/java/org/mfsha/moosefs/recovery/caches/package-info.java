@@ -2,6 +2,7 @@
  * Keeps mounts from reading old data; see "Cache invalidations" in docs/internals/recovery.md.
  *
  * <p>The policy calls {@code Caches}. {@code MissedInvalidations} lists the recently changed chunks, and a
- * {@code CacheRefresh} sends the invalidations to one mount.
+ * {@code CacheRefresh} makes their invalidations for one mount. All invalidations pass through that mount's
+ * {@code MountCache}, which combines its {@code BlockedPages} with its {@code InvalidationQueue}.
  */
 package org.mfsha.moosefs.recovery.caches;

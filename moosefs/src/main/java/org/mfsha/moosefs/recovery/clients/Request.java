@@ -19,6 +19,7 @@ public final class Request {
     private final long arrivedAt;
     private final Optional<Slot> slot;
     private final boolean catchingUp;
+    private Optional<Packet> heldReply = Optional.empty();
     private int ownId;
     private boolean inFlight;
     private boolean wasDelayed;
@@ -141,6 +142,16 @@ public final class Request {
         inFlight = false;
     }
 
+    /** Keeps the master's reply, which the client gets when the request need not wait any longer. */
+    public void hold(Packet reply) {
+        heldReply = Optional.of(reply);
+    }
+
+    /** Returns the reply of {@link #hold}. */
+    public Optional<Packet> heldReply() {
+        return heldReply;
+    }
+
     /** Returns when the request itself was last forwarded. Queries that the proxy makes on its behalf do not count. */
     long forwardedAt() {
         return forwardedAt;
@@ -164,6 +175,14 @@ public final class Request {
     /** Returns whether the request reserves the offset for an append. */
     public boolean reservesAppend() {
         return type == Messages.TRUNCATE && Messages.reservesAppend(packet);
+    }
+
+    /** Returns whether reads or writes of the file can wait inside the mount until this request is answered. */
+    public boolean concernsData() {
+        return type == Messages.READ_CHUNK
+                || type == Messages.WRITE_CHUNK
+                || type == Messages.WRITE_CHUNK_END
+                || type == Messages.TRUNCATE;
     }
 
     /** Returns whether the request may acquire a file lock. */

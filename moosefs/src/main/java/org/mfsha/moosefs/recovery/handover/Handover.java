@@ -149,14 +149,17 @@ public final class Handover {
     /**
      * Returns whether a connection may go back to the master now. The handover must have started.
      *
+     * @param isCurrent whether the mount has had time to apply its invalidations, so that it may get any lock
      * @param needsProxy tests whether a request is delayed, or a protection must see its reply
      */
-    public boolean mayLeave(Client client, Predicate<Request> needsProxy, long now) {
+    public boolean mayLeave(Client client, boolean isCurrent, Predicate<Request> needsProxy, long now) {
         long waited = Math.min(phase.sinceHandover(now), late.timeInStage(client, now));
         if (late.isRecovering(client)) {
             return waited >= timeout;
         }
         return waited >= (client.isReadOnly() ? READER_REPLY_TIMEOUT : REPLY_TIMEOUT)
-                || (!client.awaitsOwnReply() && client.requests().stream().noneMatch(needsProxy));
+                || (isCurrent
+                        && !client.awaitsOwnReply()
+                        && client.requests().stream().noneMatch(needsProxy));
     }
 }

@@ -9,6 +9,7 @@ import org.mfsha.moosefs.recovery.clients.Client;
 import org.mfsha.moosefs.recovery.clients.Phase;
 import org.mfsha.moosefs.recovery.clients.Request;
 import org.mfsha.moosefs.recovery.clients.Sessions;
+import org.mfsha.moosefs.recovery.clients.Wait;
 import org.mfsha.moosefs.recovery.protocol.Messages;
 import org.mfsha.moosefs.recovery.protocol.Messages.Slot;
 import org.mfsha.moosefs.recovery.registration.Registration;
@@ -113,13 +114,13 @@ public final class ChunkLocks implements LockView {
         inheritedLocks.unmounted(session);
     }
 
-    /** Returns whether a request must wait for the lock of its chunk, or a snapshot for locks that are taken over. */
-    public boolean delays(Request request, long now) {
+    /** Returns how a request must wait for the lock of its chunk, or a snapshot for locks that are taken over. */
+    public Wait waitOf(Request request, long now) {
         if (sharesChunks(request)) {
-            return !admitsSnapshot(now);
+            // The tools' requests have threads of their own, and hold nothing in the kernel (masterproxy.c).
+            return admitsSnapshot(now) ? Wait.NONE : Wait.ORDINARY;
         }
-        return request.slot().isPresent()
-                && !admitsOnChunk(request, request.slot().get(), now);
+        return request.slot().map(slot -> waitOnChunk(request, slot, now)).orElse(Wait.NONE);
     }
 
     private static boolean sharesChunks(Request request) {
@@ -131,10 +132,17 @@ public final class ChunkLocks implements LockView {
         return !snapshotsWait;
     }
 
-    private boolean admitsOnChunk(Request request, Slot slot, long now) {
-        return phase.isHandingOver()
-                ? grantedLocks.hasRoomFor(request, slot)
-                : grantedLocks.admits(request, slot) && inheritedLocks.admits(request, slot, now);
+    private Wait waitOnChunk(Request request, Slot slot, long now) {
+        if (!grantedLocks.hasRoomFor(request, slot)) {
+            return Wait.ADDED;
+        }
+        if (phase.isHandingOver()) {
+            return Wait.NONE;
+        }
+        if (!inheritedLocks.admits(request, slot, now)) {
+            return Wait.FOR_CHUNK;
+        }
+        return grantedLocks.admits(request, slot) ? Wait.NONE : Wait.ORDINARY;
     }
 
     /** Returns whether a request must get a new lock, because it relies on one that the recovery has released. */
@@ -265,6 +273,11 @@ public final class ChunkLocks implements LockView {
     @Override
     public boolean usesOldLock(Request request) {
         return grantedLocks.usesOldLock(request);
+    }
+
+    @Override
+    public boolean hasOldLock(Slot slot) {
+        return inheritedLocks.isLocked(slot);
     }
 
     @Override

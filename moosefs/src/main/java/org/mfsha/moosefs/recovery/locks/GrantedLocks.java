@@ -40,13 +40,10 @@ final class GrantedLocks {
      */
     private final Map<Slot, Set<Request>> inFlight = new HashMap<>();
 
-    /** Returns whether the master would process this request without queueing it, and its lock can be tracked. */
+    /** Returns whether the master would process this request without queueing it. */
     boolean admits(Request request, Slot slot) {
         Lock lock = locks.get(slot);
         if (lock != null && !(request.continuesWrite() && lock.owner.session == request.session())) {
-            return false;
-        }
-        if (!hasRoomFor(request, slot)) {
             return false;
         }
         return inFlight.getOrDefault(slot, Set.of()).stream()
@@ -54,6 +51,7 @@ final class GrantedLocks {
                 .allMatch(other -> other.type() == Messages.READ_CHUNK && request.type() == Messages.READ_CHUNK);
     }
 
+    /** Returns whether the lock that this request may get can be tracked. */
     boolean hasRoomFor(Request request, Slot slot) {
         return locks.size() < MAX_LOCKS || locks.containsKey(slot) || request.type() != Messages.WRITE_CHUNK;
     }

@@ -173,6 +173,11 @@ final class InheritedLocks {
         return locksIn(0).noneMatch(this::isCurrent);
     }
 
+    boolean isLocked(Slot slot) {
+        Lock lock = bySlot.get(slot);
+        return lock != null && lock.state != State.RELEASED;
+    }
+
     boolean admits(Request request, Slot slot, long now) {
         Lock lock = bySlot.get(slot);
         if (lock == null || lock.state == State.RELEASED || request.type() == Messages.WRITE_CHUNK_END) {

@@ -2,11 +2,15 @@ package org.mfsha.moosefs.recovery.locks;
 
 import java.util.function.Predicate;
 import org.mfsha.moosefs.recovery.clients.Request;
+import org.mfsha.moosefs.recovery.protocol.Messages.Slot;
 
 /** The queries that other protections may make about chunk locks. None of them changes a lock. */
 public interface LockView {
     /** Returns whether a request ends or continues a write whose lock was not granted through the proxy. */
     boolean usesOldLock(Request request);
+
+    /** Returns whether this chunk still has a lock of the previous master, so that reads of it wait. */
+    boolean hasOldLock(Slot slot);
 
     /** Returns whether a client may still be writing to the file under a lock of the previous master. */
     boolean mayHaveOwner(long inode);

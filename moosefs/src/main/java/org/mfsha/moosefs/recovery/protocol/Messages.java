@@ -20,6 +20,7 @@ public final class Messages {
     public static final int STATFS = 402;
     public static final int LOOKUP = 406;
     public static final int GETATTR = 408;
+    public static final int OPEN = 430;
     public static final int READ_CHUNK = 432;
     public static final int WRITE_CHUNK = 434;
     public static final int WRITE_CHUNK_END = 436;
@@ -74,6 +75,13 @@ public final class Messages {
     private static final int TRUNCATE_UPDATE = 2;
     private static final int TRUNCATE_RESERVE = 8;
     private static final int LOOKUP_HAS_CHUNK = 0x100;
+    private static final int LOOKUP_KEEPS_PAGES = 0x400;
+    private static final int OPEN_KEEPS_PAGES = 1;
+
+    /** {@code id:32 flags:8 attributes}: the reply to OPEN for the clients that the proxy supports. */
+    private static final int OPEN_REPLY_BYTES = 5 + 36;
+
+    private static final int TRUNCATED_OFFSET = 32;
 
     /** {@code id:32 inode:32 attributes}: precedes the flags in a lookup reply to clients from 3.0.93 on. */
     private static final int LOOKUP_FLAGS_OFFSET = 8 + 36;
@@ -334,6 +342,33 @@ public final class Messages {
                 shortened
                         .putShort(flagsEnd - 2, (short) (flags & ~LOOKUP_HAS_CHUNK))
                         .array());
+    }
+
+    /**
+     * Clears the flag with which the reply to LOOKUP or OPEN lets the kernel keep a file's pages when it is opened
+     * (mfs_fuse.c, mfs_open; 3.0.117 and 4.59.2). Returns any other reply unchanged.
+     */
+    public static Packet withoutKeptPages(Packet reply) {
+        byte[] payload = reply.payload().clone();
+        if (reply.type() == LOOKUP + 1 && payload.length >= LOOKUP_FLAGS_OFFSET + 2) {
+            payload[LOOKUP_FLAGS_OFFSET] &= (byte) ~(LOOKUP_KEEPS_PAGES >> Byte.SIZE);
+        } else if (reply.type() == OPEN + 1 && payload.length == OPEN_REPLY_BYTES) {
+            payload[4] &= (byte) ~OPEN_KEEPS_PAGES;
+        }
+        return new Packet(reply.type(), payload);
+    }
+
+    /** Returns whether the master announces with this message that another mount has changed a file. */
+    public static boolean isNotification(Packet message) {
+        return (message.type() == CHUNK_HAS_CHANGED && message.payload().length > TRUNCATED_OFFSET)
+                || (message.type() == LENGTH_HAS_CHANGED && message.payload().length >= 8);
+    }
+
+    /** Returns the position in a {@linkplain #isNotification notification}; empty if it announces a length. */
+    public static Optional<Slot> changedSlot(Packet notification) {
+        return notification.type() == CHUNK_HAS_CHANGED && u8(notification, TRUNCATED_OFFSET) == 0
+                ? Optional.of(new Slot(inode(notification), u32(notification, 8)))
+                : Optional.empty();
     }
 
     /** Builds the reply that refuses a request with this status. */

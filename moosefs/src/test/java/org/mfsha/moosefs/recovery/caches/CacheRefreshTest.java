@@ -48,6 +48,10 @@ import org.mfsha.moosefs.wire.Packet;
 final class CacheRefreshTest {
     private static final long CHUNK_BYTES = 1L << 26;
     private static final int QUERY = -2;
+
+    /** After a short outage, an interrupted call can hold a page for this long before its request arrives. */
+    private static final int RESEND_MILLIS = 700;
+
     private static final MooseVersion WITH_RANGES = new MooseVersion(4, 40, 0);
     private static final MooseVersion WITHOUT_RANGES = new MooseVersion(4, 39, 9);
 
@@ -158,11 +162,11 @@ final class CacheRefreshTest {
         assertThat(mount.toClient).hasSize(CacheRefresh.MAX_INVALIDATIONS_PER_TICK);
         mount.assertDelayed(flock(1, 4));
 
-        scenario.advance(590);
+        scenario.advance(RESEND_MILLIS + 580);
         assertThat(mount.toClient).hasSize(1_000);
         mount.assertMasterReceived();
 
-        scenario.advance(10);
+        scenario.advance(20);
         mount.assertMasterReceived(flock(1, 4));
     }
 
@@ -175,7 +179,7 @@ final class CacheRefreshTest {
     void delaysLocksUntilTheMountHasHadTimeToApplyTheInvalidation(Packet request) {
         Mount mount = returnLate(WITH_RANGES);
         mount.assertDelayed(request);
-        scenario.advance(500);
+        scenario.advance(RESEND_MILLIS + 500);
 
         mount.masterSends(lengthReply(QUERY, 1));
 
@@ -216,6 +220,7 @@ final class CacheRefreshTest {
     @Test
     void invalidatesTheFileOfAWaitingLockNextAndThenGrantsTheLock() {
         Mount mount = returnToManyFiles(1_000);
+        scenario.advance(RESEND_MILLIS);
         mount.toMaster.clear();
         mount.assertDelayed(flock(1, 4));
 
