@@ -92,7 +92,11 @@ public final class Recovery implements AutoCloseable {
             Optional<Duration> outage) {
         /** Returns the connections of the chunkservers that were not on the lost host. */
         public List<ClientConnection> awaitedChunkservers() {
-            return chunkservers.stream()
+            return outsideLostHost(chunkservers);
+        }
+
+        private List<ClientConnection> outsideLostHost(List<ClientConnection> connections) {
+            return connections.stream()
                     .filter(connection ->
                             !lostHost.contains(connection.client().getAddress().getHostAddress()))
                     .toList();
@@ -311,11 +315,14 @@ public final class Recovery implements AutoCloseable {
         }
     }
 
-    /** Returns nothing at a large site, where the list may lack the newest mounts. */
+    /**
+     * Returns nothing at a large site, where the list may lack the newest mounts. Omits the mounts of the lost host: an
+     * append that waits for them also holds up its own mount's cache invalidations and locks.
+     */
     private List<InetAddress> formerAddresses() {
         return formerPeers.clients().size() >= MasterConnections.LISTED_PER_SECOND
                 ? List.of()
-                : formerPeers.clients().stream()
+                : formerPeers.outsideLostHost(formerPeers.clients()).stream()
                         .map(former -> former.client().getAddress())
                         .toList();
     }
