@@ -265,8 +265,8 @@ public enum ProblemId {
         leads:
 
         - Replication is asynchronous.
-        - The next leader does not learn which chunk copies are being deleted, so it may make the chunkservers
-          reconnect once.
+        - The next leader does not learn which chunk copies are being deleted, so MooseFS may count a copy that no
+          longer exists.
         - After this node has taken over, clients are slower while the chunkservers report their chunks.
         - The [recovery proxy cannot protect the clients](#recovery-proxy-failed) in that takeover.
         - If the node loses its majority, only mfsha's watchdog process stops mfsmaster. After a pause of its

@@ -34,8 +34,7 @@ final class JsonReference {
         page.section("JSON output")
                 .paragraph("With `--json`, `mfsha status` prints a Status, `history` "
                         + "a list of TakeoverRecord, `history --lost` a"
-                        + " LostChangeList, `verify` a VerificationRun, and `member "
-                        + "list` a list of Member. `doctor` prints `worst`"
+                        + " LostChangeList, and `verify` a VerificationRun. `doctor` prints `worst`"
                         + " (a severity or `none`), `findings` (a list of Problem), "
                         + "`silenced` (the findings that `SILENCED_FINDINGS` lists), "
                         + "`skipped` (the checks that had nothing to examine, with the reasons) and "
