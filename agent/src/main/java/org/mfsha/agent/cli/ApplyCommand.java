@@ -13,11 +13,11 @@ import picocli.CommandLine.Option;
             "Apply this host's mfsexports.cfg, mfstopology.cfg, mfsipmap.cfg and "
                     + "mfsmaster.cfg, and the cluster-wide keys of its mfsha.cfg, to the whole cluster.",
             "",
-            "Every reachable node first validates the files, and the command shows what changes on each. "
-                    + "If any node reports an error or its mfsmaster warns, nothing is changed. Paths, addresses, "
-                    + "ports and process settings keep their local values on each host. On the other nodes, the "
-                    + "previous files are saved as FILE.old. A node that is down fetches the configuration when it "
-                    + "comes back, and cannot take over until it has done so.",
+            "Every reachable node first validates the files, and the command shows what changes on each. If any node"
+                + " reports an error or its mfsmaster warns, nothing is changed. Paths, addresses, ports and process"
+                + " settings keep their local values on each host. On the other nodes, the previous files are saved as"
+                + " FILE.old, and unapplied edits as FILE.local.N. A node that is down fetches the configuration when"
+                + " it comes back, and cannot take over until it has done so.",
             "",
             "The command names the connected mounts that new exports would lock out, or keep from writing. "
                     + "It refuses such exports unless you add --allow-outage.",
@@ -29,18 +29,24 @@ final class ApplyCommand extends AgentCommand {
     @Option(names = "--dry-run", description = "only validate the files and show the changes")
     private boolean dryRun;
 
+    @Option(
+            names = "--force",
+            description = "with ELECTION = external, apply a change although a candidate is unreachable; that "
+                    + "candidate can take over with the previous files until it has reached this node")
+    private boolean force;
+
     @Mixin
     private OutageOption outage;
 
     @Override
     public Integer call() throws CommandException {
         Optional<Boolean> allowed = Optional.of(outage.isAllowed());
-        out().println(agent.request(Api.APPLY, new Api.Apply(true, allowed), TIMEOUT));
+        out().println(agent.request(Api.APPLY, new Api.Apply(true, allowed, Optional.of(force)), TIMEOUT));
         outage.check(agent.risks().risksOfApplying());
         out().println(
                         dryRun
                                 ? "Nothing was changed"
-                                : agent.request(Api.APPLY, new Api.Apply(false, allowed), TIMEOUT));
+                                : agent.request(Api.APPLY, new Api.Apply(false, allowed, Optional.of(force)), TIMEOUT));
         return ExitStatus.OK;
     }
 }

@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster;
 
+import org.mfsha.core.history.Lineage;
 import java.time.Duration;
 import java.util.Optional;
 import org.mfsha.agent.config.Key;
@@ -23,8 +24,17 @@ public record ClusterState(
                 Duration.ofSeconds(members.config().value(Key.MAX_CLOCK_OFFSET_SECONDS)));
     }
 
-    /** Returns why this node's configuration prevents a takeover; empty if it does not. */
-    public Optional<String> outdatedConfigReason() {
-        return health.outdatedConfigReason(members.config().synchronous());
+    /** Returns why this node's configuration prevents a takeover with a log of this lineage; empty if it does not. */
+    public Optional<String> outdatedConfigReason(Lineage log) {
+        return health.installedConfig().blocker(configKnowledge(log));
+    }
+
+    /** Returns the inputs of {@link InstalledConfig}'s decisions, for a node whose log has this lineage. */
+    public InstalledConfig.Knowledge configKnowledge(Lineage log) {
+        String self = members.cluster().self().name();
+        return new InstalledConfig.Knowledge(
+                health.knownConfigVersion(),
+                members.config().synchronous(),
+                log.last().map(epoch -> epoch.leader().name()).filter(leader -> !leader.equals(self)));
     }
 }

@@ -11,14 +11,12 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.messages.PeerMessage.Flag;
 import org.mfsha.agent.messages.PeerMessage.HealthReport;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.status.Scope;
 import org.mfsha.core.history.Position;
-import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
 
 /**
@@ -35,8 +33,7 @@ public final class HealthTable {
 
     private final ReportTable nodeReports = new ReportTable();
     private final VoterTable voters = new VoterTable();
-    private volatile long installedConfigVersion;
-    private volatile long installedDigest;
+    private volatile InstalledConfig installedConfig = InstalledConfig.NONE;
     private volatile boolean adoptingConfig;
     private volatile long reloadedAtNanos;
 
@@ -113,8 +110,7 @@ public final class HealthTable {
 
     /**
      * Returns the degradations of a standby that would make it a worse leader than the current one. A configuration
-     * warning of mfsmaster is left out if the leader has one too. If the two nodes' files or accounts differ, another
-     * degradation reports that.
+     * warning of mfsmaster is left out if the leader has one too.
      */
     public List<Problem> disadvantagesOf(String standby, String leader) {
         boolean leaderWarns = degradationsOf(leader).stream().anyMatch(found -> found.id() == ProblemId.CONFIG_WARNING);
@@ -166,22 +162,29 @@ public final class HealthTable {
         return true;
     }
 
-    /** Records that a configuration with this version has been applied on some node. Does not block. */
+    /** Records that a configuration with this version exists on some node. Does not block. */
     public void configVersionExists(long version) {
         knownConfigVersion.accumulateAndGet(version, Math::max);
     }
 
-    /** Returns the latest configuration version that is known to exist; 0 if none has been applied. */
+    /** Returns the latest configuration version that is known to exist; 0 if there is none. */
     public long knownConfigVersion() {
         return knownConfigVersion.get();
     }
 
-    /** Records the configuration version with which this node's mfsmaster would start serving. */
-    public void configInstalled(long version, long digest) {
-        installedDigest = digest;
-        installedConfigVersion = version;
-        configVersionExists(version);
-        setAdoptingConfig(false);
+    /** Records the configuration with which this node's mfsmaster would start serving. */
+    public void configInstalled(InstalledConfig config) {
+        boolean isNewer = config.version() > installedConfig.version();
+        installedConfig = config;
+        configVersionExists(config.version());
+        if (isNewer) {
+            setAdoptingConfig(false);
+        }
+    }
+
+    /** Returns the value of {@link #configInstalled}. Does not block. */
+    public InstalledConfig installedConfig() {
+        return installedConfig;
     }
 
     /** Records that this node's mfsmaster has been signalled to reload a new configuration. */
@@ -211,15 +214,5 @@ public final class HealthTable {
     /** Waits up to three seconds until {@link #isAdoptingConfig} is false. */
     public void awaitAdoptedConfig() throws InterruptedException {
         await(() -> !adoptingConfig, Duration.ofSeconds(3));
-    }
-
-    /** Returns the reason why this candidate must not take over; empty if it has the latest configuration. */
-    Optional<String> outdatedConfigReason(SynchronousStandbys.Mode mode) {
-        long known = knownConfigVersion.get();
-        return known <= installedConfigVersion || SharedConfig.isEquivalent(known, installedDigest, mode)
-                ? Optional.empty()
-                : Optional.of("the node has not yet fetched MooseFS configuration " + SharedConfig.generation(known)
-                        + " from another candidate; if no such candidate will return, update the "
-                        + "node's files and run `mfsha apply` on it (without a quorum: `mfsha force-new-cluster`)");
     }
 }

@@ -22,9 +22,9 @@ import org.mfsha.moosefs.config.MasterConfigFile;
  * The MooseFS configuration that all candidates share: the {@link SettingsFile}s without the host-specific keys.
  * Immutable.
  *
- * @param version orders the configurations that were applied to the cluster; 0 for a host's local files that have never
- *     been applied. The upper bits are the {@link #generation}, the next 32 identify the content, and the lower bits
- *     break ties between concurrent changes
+ * @param version orders the cluster's configurations; 0 until the first leader has published its files. The upper bits
+ *     are the {@link #generation}, the next 32 identify the content, and the lower bits break ties between concurrent
+ *     changes
  * @param texts the content of each file, decoded as ISO 8859-1; an empty string for a missing file. May contain
  *     passwords
  */
@@ -63,8 +63,8 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
     }
 
     /**
-     * Returns the sequence number that is shown to operators for a version. The first applied configuration is
-     * generation 1.
+     * Returns the sequence number that is shown to operators for a version. The first leader's files are generation 0,
+     * so every {@code mfsha apply} supersedes them.
      */
     public static long generation(long version) {
         return version >>> GENERATION_SHIFT;
@@ -73,19 +73,30 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
     /**
      * Returns a copy of this configuration whose version succeeds the given version. The tie-breaker is random, because
      * concurrent changes may differ only in the {@link SharedSettings} that accompany them.
+     *
+     * @param accountIds see {@link #digestWith}
      */
-    public SharedConfig asSuccessorOf(long previous, SynchronousStandbys.Mode mode) {
-        int tieBreaker = new SecureRandom().nextInt(1 << TIE_BREAKER_BITS);
+    public SharedConfig asSuccessorOf(long previous, String accountIds, SynchronousStandbys.Mode mode) {
+        return inGeneration(generation(previous) + 1, accountIds, mode);
+    }
+
+    /** Returns a copy of this configuration with a positive version of generation 0. */
+    public SharedConfig asFirstVersion(String accountIds, SynchronousStandbys.Mode mode) {
+        return inGeneration(0, accountIds, mode);
+    }
+
+    private SharedConfig inGeneration(long generation, String accountIds, SynchronousStandbys.Mode mode) {
+        int tieBreaker = new SecureRandom().nextInt(1, 1 << TIE_BREAKER_BITS);
         return new SharedConfig(
-                (generation(previous) + 1) << GENERATION_SHIFT
-                        | Integer.toUnsignedLong(fingerprint(digest(), mode)) << TIE_BREAKER_BITS
+                generation << GENERATION_SHIFT
+                        | Integer.toUnsignedLong(fingerprint(digestWith(accountIds), mode)) << TIE_BREAKER_BITS
                         | tieBreaker,
                 texts);
     }
 
     /**
-     * Returns whether a version stands for files with this {@link #digest()} and for this replication mode. A node that
-     * has both endangers no data by serving before it has fetched that version.
+     * Returns whether a version stands for this {@link #digestWith} and for this replication mode. A node that has both
+     * endangers no data by serving before it has fetched that version.
      */
     public static boolean isEquivalent(long version, long digest, SynchronousStandbys.Mode mode) {
         return (int) (version >>> TIE_BREAKER_BITS) == fingerprint(digest, mode);
@@ -144,6 +155,15 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
                 .map(file -> file.significantLines(text(file)))
                 .toList()
                 .toString());
+    }
+
+    /**
+     * Returns a hash that also covers the IDs of the users and groups that the exports name.
+     *
+     * @param accountIds describes those IDs; empty if the exports name no account
+     */
+    public long digestWith(String accountIds) {
+        return accountIds.isEmpty() ? digest() : digest() ^ digest(accountIds);
     }
 
     /** Returns the first 64 bits of the SHA-256 hash of the text. */

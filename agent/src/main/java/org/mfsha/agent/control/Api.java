@@ -137,8 +137,9 @@ public final class Api {
      *
      * @param dryRun whether only to validate it and to report the changes
      * @param allowOutage whether the operator accepts that connected mounts lose rights
+     * @param force whether the operator accepts that an unreachable candidate may take over with the old configuration
      */
-    public record Apply(boolean dryRun, Optional<Boolean> allowOutage) {}
+    public record Apply(boolean dryRun, Optional<Boolean> allowOutage, Optional<Boolean> force) {}
 
     /** Requests that the standby skip the changelog entry with this version. */
     public record SkipEntry(long version) {}
@@ -317,7 +318,7 @@ public final class Api {
      * The MooseFS settings of a candidate.
      *
      * @param version the version string printed by its mfsmaster executable
-     * @param files the configuration files that exist on the candidate
+     * @param files the configuration files that exist on the candidate, which the doctor of release 0.7.0 compares
      * @param candidates the candidates in the order of priority that this node uses
      */
     public record MasterSettings(String node, String version, List<NamedText> files, List<String> candidates) {}

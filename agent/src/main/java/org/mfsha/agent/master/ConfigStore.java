@@ -1,6 +1,8 @@
 package org.mfsha.agent.master;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.stream.Stream;
+import java.nio.file.LinkOption;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -21,9 +23,9 @@ import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
 
 /**
- * Holds the MooseFS configuration that is in effect on this node. This is the latest configuration applied to the
- * cluster or, if there is none, the contents of this host's files when the agent started or last
- * {@linkplain #rereadUnlessApplied reread them}.
+ * Holds the MooseFS configuration that is in effect on this node. This is the one that was last {@linkplain #install
+ * installed} or, if there is none, the contents of this host's files when the agent started or last
+ * {@linkplain #rereadOwnFiles reread them}.
  *
  * <p>mfsmaster reads copies, never the operator's files, so that an edit has no effect until it has been validated.
  * Its copy of the exports has the {@link #accounts} in place of their names. Thread-safe.
@@ -44,7 +46,7 @@ public final class ConfigStore {
     private ExportAccounts savedAccounts = ExportAccounts.NONE;
 
     /** One value, so that mfsmaster never gets the exports of one configuration with the accounts of another. */
-    private record InEffect(SharedConfig config, ExportAccounts accounts) {
+    private record InEffect(SharedConfig config, ExportAccounts accounts, boolean fromOwnFiles) {
         InEffect {
             accounts = accounts.limitedTo(config);
         }
@@ -52,7 +54,7 @@ public final class ConfigStore {
 
     /**
      * @param masterCfg the operator's mfsmaster.cfg
-     * @param file where the applied configuration is persisted; the accounts are persisted beside it
+     * @param file where an installed configuration is persisted; the accounts are persisted beside it
      */
     ConfigStore(Path masterCfg, Path file) {
         this.masterCfg = masterCfg;
@@ -72,6 +74,16 @@ public final class ConfigStore {
         return inEffect().config();
     }
 
+    /** Returns whether the configuration in effect comes from this host's files, because none has been installed. */
+    public boolean isFromOwnFiles() throws IOException {
+        return inEffect().fromOwnFiles();
+    }
+
+    /** Compares the configuration in effect with one that {@link #current} has returned earlier. Does not block. */
+    boolean replaysDifferentlyFrom(SharedConfig earlier) {
+        return inEffect.orElseThrow().config().replaysDifferentlyFrom(earlier);
+    }
+
     private InEffect inEffect() throws IOException {
         return inEffect.isPresent() ? inEffect.orElseThrow() : load();
     }
@@ -81,7 +93,7 @@ public final class ConfigStore {
             loadAccounts();
             Optional<List<String>> saved = DurableFile.read(file);
             SharedConfig config = saved.isPresent() ? SharedConfig.decode(saved.get()) : readOperatorFiles();
-            inEffect = Optional.of(new InEffect(config, savedAccounts));
+            inEffect = Optional.of(new InEffect(config, savedAccounts, saved.isEmpty()));
         }
         return inEffect.orElseThrow();
     }
@@ -96,7 +108,8 @@ public final class ConfigStore {
 
     /**
      * Returns the IDs that mfsmaster gets for the accounts in the exports. Once an account has IDs, only
-     * {@link #install} changes them. No reply of a directory service can therefore change an export in use.
+     * {@link #install} and {@link #replaceAccounts} change them. No reply of a directory service can therefore change
+     * an export in use.
      */
     public ExportAccounts accounts() throws IOException {
         return inEffect().accounts();
@@ -108,8 +121,13 @@ public final class ConfigStore {
      * @return whether the exports have changed
      */
     public synchronized boolean addAccounts(ExportAccounts found) throws IOException {
+        return replaceAccounts(accounts().withFallback(found));
+    }
+
+    /** Like {@link #addAccounts}, but also replaces the IDs that this node has for the same accounts. */
+    public synchronized boolean replaceAccounts(ExportAccounts found) throws IOException {
         ExportAccounts before = accounts();
-        inEffect = Optional.of(new InEffect(current(), before.withFallback(found)));
+        inEffect = Optional.of(new InEffect(current(), found.withFallback(before), isFromOwnFiles()));
         try {
             saveAccounts(accounts());
         } catch (IOException e) {
@@ -149,14 +167,14 @@ public final class ConfigStore {
 
     /**
      * Replaces the configuration in effect with the contents of the operator's files, unless a configuration has been
-     * applied to the cluster.
+     * installed.
      *
      * @return whether the configuration has changed
      */
-    public synchronized boolean rereadUnlessApplied() throws IOException {
+    public synchronized boolean rereadOwnFiles() throws IOException {
         SharedConfig previous = current();
-        if (previous.version() == 0) {
-            inEffect = Optional.of(new InEffect(readOperatorFiles(), accounts()));
+        if (isFromOwnFiles()) {
+            inEffect = Optional.of(new InEffect(readOperatorFiles(), accounts(), true));
         }
         return !current().equals(previous);
     }
@@ -167,33 +185,65 @@ public final class ConfigStore {
     }
 
     /**
-     * Persists a configuration if it is newer than the one in effect. The caller must then trigger a reload of
-     * mfsmaster.
+     * Persists a configuration if it is newer than the one in effect, or if neither has a version. The caller must then
+     * trigger a reload of mfsmaster.
      *
      * @param newAccounts replace the IDs that this node has for the same accounts
      * @return whether the configuration was installed
      */
     public synchronized boolean install(SharedConfig config, ExportAccounts newAccounts) throws IOException {
-        if (config.version() <= current().version()) {
+        boolean isNewCopy = current().version() == 0 && (isFromOwnFiles() || !config.equals(current()));
+        if (config.version() <= current().version() && !isNewCopy) {
             return false;
         }
         // The accounts of the previous configuration remain, because it stays in effect if the second write fails.
         ExportAccounts merged = newAccounts.limitedTo(config).withFallback(accounts());
         saveAccounts(merged);
         DurableFile.write(file, config.encode());
-        inEffect = Optional.of(new InEffect(config, merged));
+        inEffect = Optional.of(new InEffect(config, merged, false));
         return true;
     }
 
-    /** Updates the operator's files, so that the next edit on this host starts from the configuration in effect. */
-    public synchronized void updateOperatorFiles() throws IOException {
+    /**
+     * Updates the operator's files, so that the next edit on this host starts from the configuration in effect. Each
+     * replaced file is kept as {@code FILE.old} until the next change. If it had contents of its own, it is also kept
+     * permanently as {@code FILE.local.N}.
+     *
+     * @param previous the configuration that was installed before; empty if there was none
+     */
+    public synchronized void updateOperatorFiles(Optional<SharedConfig> previous) throws IOException {
         SharedConfig config = current();
-        for (SettingsFile changed : config.differences(readOperatorFiles())) {
+        SharedConfig found = readOperatorFiles();
+        for (SettingsFile changed : config.differences(found)) {
             String text = changed == SettingsFile.MASTER
                     ? config.masterCfg(MasterConfigFile.read(masterCfg)).text()
                     : config.text(changed);
-            DurableFile.replaceWithBackup(changed.target(masterCfg), Content.of(text, StandardCharsets.ISO_8859_1));
+            Path target = changed.target(masterCfg);
+            boolean exists = Files.exists(target);
+            if (exists && !previous.map(before -> before.text(changed)).equals(Optional.of(found.text(changed)))) {
+                keepPermanently(target);
+            }
+            DurableFile.replaceWithBackup(target, Content.of(text, StandardCharsets.ISO_8859_1));
+            if (!exists) {
+                ownership().grantRead(target); // A plain mfsmaster reads it after `mfsha leave`.
+            }
         }
+    }
+
+    /** Gives a file a second name, which retains its contents, owner and mode when the first one is replaced. */
+    private static void keepPermanently(Path file) throws IOException {
+        Path copy = Stream.iterate(1, number -> number + 1)
+                .map(number -> Path.of(file + ".local." + number))
+                .filter(name -> !Files.exists(name, LinkOption.NOFOLLOW_LINKS))
+                .findFirst()
+                .orElseThrow();
+        Files.createLink(copy, file);
+        DurableFile.fsyncParent(copy);
+        LOG.log(
+                Level.WARNING,
+                "{0} differs from the configuration of the cluster, which replaces it; the file is kept as {1}",
+                file,
+                copy);
     }
 
     /** Fails if mfsmaster would ignore a line of the configuration's mfsmaster.cfg, which it may do silently. */

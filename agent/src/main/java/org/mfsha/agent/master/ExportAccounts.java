@@ -233,6 +233,11 @@ public record ExportAccounts(Map<Account, String> ids) {
         return used.toString();
     }
 
+    /** Returns the IDs in the form that {@link SharedConfig#digestWith} takes. */
+    public String idsFor(SharedConfig config) {
+        return namedIn(config).isEmpty() ? "" : describe(config);
+    }
+
     /** Encodes the table as the lines of its state file. */
     public List<String> encode() {
         return ids.entrySet().stream()

@@ -2,6 +2,7 @@ package org.mfsha.agent.master;
 
 import static java.util.Objects.requireNonNull;
 
+import org.mfsha.agent.config.SharedConfig;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -102,6 +103,7 @@ public final class MasterLauncher {
     private volatile MasterConfigFile latestConfigured = MasterConfigFile.parse("");
     private volatile String version = "";
     private final Map<Path, String> versionsByReplica = new ConcurrentHashMap<>();
+    private final Map<Path, SharedConfig> configsByReplica = new ConcurrentHashMap<>();
     private final MetadataFormats formats = new MetadataFormats();
 
     /** The operations of a standby that need privileges or a real mfsmaster. Unit tests replace them. */
@@ -210,6 +212,15 @@ public final class MasterLauncher {
         }
     }
 
+    /**
+     * Returns whether a standby was started before the cluster's configuration arrived, and replays the changelog
+     * differently. It cannot reload before the takeover. Does not block.
+     */
+    public boolean replaysWithOwnSettings(Path replicaDir) {
+        SharedConfig started = configsByReplica.get(replicaDir);
+        return started != null && started.version() == 0 && configStore.replaysDifferentlyFrom(started);
+    }
+
     /** Returns the addresses with which no chunkserver may register, under the configuration in effect. */
     public List<Inet4Address> movingAddresses() throws IOException {
         MasterConfigFile file = MasterConfigFile.parse(configStore.current().text(SettingsFile.MASTER));
@@ -280,6 +291,8 @@ public final class MasterLauncher {
         Path cfg = files.configuration(replicaDir);
         revisionsRead.keySet().removeIf(Files::notExists);
         versionsByReplica.keySet().removeIf(Files::notExists);
+        configsByReplica.keySet().removeIf(Files::notExists);
+        configsByReplica.put(replicaDir, configStore.current());
         version = program.version();
         versionsByReplica.put(replicaDir, version);
         try {

@@ -77,6 +77,7 @@ final class AgentReplicaInputs implements ReplicaInputs {
         return standby.age().compareTo(maxAge) > 0
                 || (standby.age().compareTo(maxAge.dividedBy(2)) > 0 && standby.needsCheckpoint())
                 || standby.isSuperseded()
+                || builder.replaysWithOwnSettings(standby)
                 || builder.versions(lifecycle).isReplaced();
     }
 

@@ -1,5 +1,6 @@
 package org.mfsha.agent.role;
 
+import org.mfsha.core.history.Lineage;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -53,6 +54,11 @@ public final class ReplicaReport {
 
     void onScanFailed(String reason) {
         scanFailure = Optional.of(reason);
+    }
+
+    /** Returns the epochs of this node's log; empty if it has none. */
+    public Lineage lineage() {
+        return lifecycle.state().lineage();
     }
 
     /** Returns the lowest version at which the standby's log can be truncated, which is that of its checkpoint. */

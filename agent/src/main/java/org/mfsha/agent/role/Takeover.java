@@ -220,7 +220,8 @@ public final class Takeover {
         cluster.health().awaitAdoptedConfig();
         cluster.peers().awaitClocks(cluster.members().cluster());
         // The voters may have revealed a newer configuration or a wrong clock.
-        Optional<String> danger = cluster.outdatedConfigReason().or(cluster::unsafeClockReason);
+        Optional<String> danger =
+                cluster.outdatedConfigReason(lifecycle.state().lineage()).or(cluster::unsafeClockReason);
         if (danger.isPresent()) {
             throw new IOException(danger.get());
         }
@@ -400,7 +401,7 @@ public final class Takeover {
         MasterLauncher launcher = host.launcher();
         GuardedMaster master = standby.master();
         // An unmanaged predecessor may have reloaded files that were edited after this agent had read them.
-        if (request.previousLeader().isEmpty() && launcher.configStore().rereadUnlessApplied()) {
+        if (request.previousLeader().isEmpty() && launcher.configStore().rereadOwnFiles()) {
             launcher.configStore().resolveNewAccounts(NEW_ACCOUNTS_TIMEOUT);
             launcher.configChanged();
         }

@@ -1,5 +1,6 @@
 package org.mfsha.agent.runtime;
 
+import org.mfsha.agent.status.ProblemSource;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -20,7 +21,6 @@ import org.mfsha.agent.admin.operations.NewClusterOperation;
 import org.mfsha.agent.admin.operations.SkipEntryOperation;
 import org.mfsha.agent.admin.readiness.ClientPathMonitor;
 import org.mfsha.agent.admin.readiness.ClientPathResponder;
-import org.mfsha.agent.admin.readiness.ConfigDegradations;
 import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.admin.requirements.TakeoverCheck;
@@ -136,6 +136,7 @@ final class Candidate implements LocalNode {
                 cluster.events(),
                 readiness.settings(),
                 launcher,
+                replica.report()::lineage,
                 replica::reloadMaster);
         this.charts = new ChartsSync(
                 cluster.members(), cluster.view(), cluster.network(), launcher, replica, unmanagedMaster);
@@ -171,8 +172,7 @@ final class Candidate implements LocalNode {
     private void registerProblemSources(ProblemRegistry registry) {
         registry.register(configSync::problems, verifyService::problems, archiveService::problems, hooks::problems);
         registry.register(this::rejectedPeers);
-        registry.registerImmediate(new ConfigDegradations(
-                config.cluster().self().name(), configSync, cluster.health(), cluster.view(), cluster.history()));
+        registry.registerImmediate(ProblemSource.of(configSync::warning));
         registry.registerSingle(virtualIpMonitor::problem);
         registry.registerSingle(unmanagedMaster::problem);
         registry.registerSingle(outdatedFiles::problem);
@@ -185,7 +185,7 @@ final class Candidate implements LocalNode {
         Reason.MAINTENANCE.addTo(found, maintenance.blocker());
         Reason.ISOLATED.addTo(found, cluster.network().isolationReason());
         takeoverCheck.condition().ifPresent(found::add);
-        found.addAll(readiness.conditions());
+        found.addAll(readiness.conditions(replica.report().lineage()));
         return found;
     }
 
@@ -272,7 +272,7 @@ final class Candidate implements LocalNode {
 
     private String applyConfig(Api.Apply request) throws OperationException, InterruptedException {
         try {
-            return configSync.apply(request.dryRun(), request.allowOutage().orElse(false));
+            return configSync.apply(request);
         } catch (IOException e) {
             throw new OperationException(Failures.message(e));
         }

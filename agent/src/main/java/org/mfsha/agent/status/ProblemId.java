@@ -350,16 +350,6 @@ public enum ProblemId {
         Remedy: Create the missing account on that node, repair the directory service, or correct the file and run
         `mfsha apply`.
         """),
-    CONFIG_DRIFT(MINOR, DEGRADATION, Guide.CHANGE_SETTINGS, """
-        The MooseFS configuration of the named node differs from the leader's, or a user or group in the exports has
-        a different ID there. After a takeover by that node, mfsmaster behaves differently, for example in the
-        permissions of clients.
-
-        Usual causes: A file was edited on only one candidate, or an account was created separately on each host.
-
-        Remedy: `mfsha doctor` shows the differences. Run `mfsha apply` on the node with the correct files. If the
-        IDs differ, make them equal first.
-        """),
 
     // The leader
     MASTER_TERMINATED(MINOR, SHARED, Guide.PROBLEM_LIST, """
@@ -718,8 +708,8 @@ public enum ProblemId {
         """),
     CONFIG_NOT_APPLIED(MINOR, LOCAL, Guide.CHANGE_SETTINGS, """
         A MooseFS configuration file or a [cluster-wide key](../guide/change-settings.md#settings-that-need-more)
-        differs from the active configuration, or between the nodes. The cluster may behave differently after a
-        takeover.
+        differs from the active configuration, or between the nodes. An edited MooseFS file has no effect on any
+        node. With different keys, the cluster may behave differently after a takeover.
 
         Usual causes: A file was edited or the ID of an [account in the
         exports](readiness.md#accounts-in-the-exports) has changed, and `mfsha apply` was not run.

@@ -30,7 +30,6 @@ import org.mfsha.core.election.PauseView;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message;
-import org.mfsha.core.replica.SynchronousStandbys;
 
 final class MessageDispatcherTest {
     private static final PeerMessage LEASE_DENIED = new PeerMessage.ElectionMessage(7, new Message.LeaseDenied(1, 2));
@@ -164,10 +163,8 @@ final class MessageDispatcherTest {
     @Test
     void recordsNewerConfigVersionOfVoteBeforePassingVoteToCore() {
         List<Boolean> outdatedAtVote = new ArrayList<>();
-        dispatcher.setElectionListener(_ -> outdatedAtVote.add(dispatcher
-                .health()
-                .outdatedConfigReason(SynchronousStandbys.Mode.ON)
-                .isPresent()));
+        dispatcher.setElectionListener(
+                _ -> outdatedAtVote.add(dispatcher.health().knownConfigVersion() > 0));
 
         receive(PeerCodec.encode(LEASE_DENIED));
         receive(PeerCodec.encode(new PeerMessage.ElectionMessage(7, 1 << 24, new Message.LeaseDenied(1, 2))));

@@ -52,7 +52,7 @@ final class ConfigStoreTest {
     void appliedConfigurationReplacesKnownIds() throws IOException {
         store.addAccounts(FIRST);
 
-        store.install(store.current().asSuccessorOf(0, SynchronousStandbys.Mode.ON), SECOND);
+        store.install(store.current().asSuccessorOf(0, "", SynchronousStandbys.Mode.ON), SECOND);
 
         assertThat(store.accounts()).isEqualTo(SECOND);
         assertThat(open().accounts()).isEqualTo(SECOND);

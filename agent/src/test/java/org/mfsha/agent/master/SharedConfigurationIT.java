@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,10 +58,10 @@ final class SharedConfigurationIT {
     void installKeepsHostSpecificSettingsAndThePreviousFiles() throws IOException {
         SharedConfig applied = host("m2", "10.0.0.1 / ro\n", "NICE_LEVEL = 3\nBACK_LOGS = 7\n")
                 .readOperatorFiles()
-                .asSuccessorOf(0, SynchronousStandbys.Mode.ON);
+                .asSuccessorOf(0, "", SynchronousStandbys.Mode.ON);
 
         assertThat(store.install(applied, ExportAccounts.NONE)).isTrue();
-        store.updateOperatorFiles();
+        store.updateOperatorFiles(Optional.empty());
 
         assertThat(root.resolve("m1/exports")).hasContent("10.0.0.1 / ro");
         assertThat(root.resolve("m1/exports.old")).hasContent("* / rw,maproot=0:0");
@@ -68,6 +70,76 @@ final class SharedConfigurationIT {
                 .contains("BACK_LOGS = 7", "m1/exports")
                 .doesNotContain("NICE_LEVEL", "m2/");
         assertThat(store.readOperatorFiles().digest()).isEqualTo(applied.digest());
+    }
+
+    private void installFrom(String exports, String settings) throws IOException {
+        SharedConfig previous = store.current();
+        Optional<SharedConfig> installed = store.isFromOwnFiles() ? Optional.empty() : Optional.of(previous);
+        SharedConfig files = host("m2", exports, settings).readOperatorFiles();
+        store.install(files.asSuccessorOf(previous.version(), "", SynchronousStandbys.Mode.ON), ExportAccounts.NONE);
+        store.updateOperatorFiles(installed);
+    }
+
+    @Test
+    void ownFilesAndEditsOutlastLaterChangesButDistributedFilesDoNot() throws IOException {
+        store = host("m1", "* / rw\n", "BACK_LOGS = 6\n");
+        Files.setPosixFilePermissions(root.resolve("m1/exports"), PosixFilePermissions.fromString("rw-r-----"));
+
+        installFrom("10.0.0.1 / ro\n", "BACK_LOGS = 7\n");
+        installFrom("10.0.0.2 / ro\n", "BACK_LOGS = 8\n");
+        Files.writeString(root.resolve("m1/exports"), "10.0.0.9 / ro\n");
+        installFrom("10.0.0.3 / ro\n", "BACK_LOGS = 9\n");
+        installFrom("10.0.0.4 / ro\n", "BACK_LOGS = 10\n");
+
+        assertThat(root.resolve("m1/exports")).hasContent("10.0.0.4 / ro");
+        assertThat(root.resolve("m1/exports.local.1")).hasContent("* / rw");
+        assertThat(Files.getPosixFilePermissions(root.resolve("m1/exports.local.1")))
+                .isEqualTo(PosixFilePermissions.fromString("rw-r-----"));
+        assertThat(root.resolve("m1/exports.local.2")).hasContent("10.0.0.9 / ro");
+        assertThat(root.resolve("m1/mfsmaster.cfg.local.1")).content().contains("BACK_LOGS = 6");
+        assertThat(root.resolve("m1/exports.local.3")).doesNotExist();
+        assertThat(root.resolve("m1/mfsmaster.cfg.local.2")).doesNotExist();
+    }
+
+    @Test
+    void missingFileIsCreatedSoThatMfsmasterCanReadIt() throws IOException {
+        Files.delete(root.resolve("m1/exports"));
+
+        installFrom("10.0.0.1 / ro\n", "");
+
+        assertThat(root.resolve("m1/exports")).hasContent("10.0.0.1 / ro");
+        assertThat(Files.getPosixFilePermissions(root.resolve("m1/exports")))
+                .isEqualTo(PosixFilePermissions.fromString("rw-r-----"));
+    }
+
+    @Test
+    void copyWithoutVersionSurvivesARestartAndNeverReplacesAVersion() throws IOException {
+        SharedConfig copy = host("m2", "10.0.0.1 / ro\n", "").readOperatorFiles();
+        assertThat(store.install(copy, ExportAccounts.NONE)).isTrue();
+
+        ConfigStore restarted = host("m1", "edited", "");
+
+        assertThat(restarted.rereadOwnFiles()).isFalse();
+        assertThat(restarted.current()).isEqualTo(copy);
+        assertThat(restarted.install(copy, ExportAccounts.NONE)).isFalse();
+        assertThat(restarted.install(copy.asFirstVersion("", SynchronousStandbys.Mode.ON), ExportAccounts.NONE))
+                .isTrue();
+        assertThat(restarted.install(restarted.readOperatorFiles(), ExportAccounts.NONE))
+                .isFalse();
+    }
+
+    @Test
+    void changesShowNoCommentsSecretsOrSettingsOfTheHost() throws IOException {
+        SharedConfig before =
+                host("m2", "10.0.0.1 / ro\n* . rw\n", "AUTH_CODE = one\n").readOperatorFiles();
+        SharedConfig after = host("m3", "# the trash\n*   . rw\n10.0.0.1 / ro\n", "AUTH_CODE = two\nNICE_LEVEL = 3\n")
+                .readOperatorFiles();
+
+        assertThat(after.changesSince(before))
+                .containsExactly(
+                        "mfsexports.cfg: the order of the lines changes",
+                        "mfsmaster.cfg: - AUTH_CODE = (not shown)",
+                        "mfsmaster.cfg: + AUTH_CODE = (not shown)");
     }
 
     @Test
@@ -94,7 +166,7 @@ final class SharedConfigurationIT {
         var malicious = new SharedConfig(1, texts);
 
         store.install(malicious, ExportAccounts.NONE);
-        store.updateOperatorFiles();
+        store.updateOperatorFiles(Optional.empty());
 
         assertThat(root.resolve("m1/mfsmaster.cfg"))
                 .content()
@@ -105,8 +177,8 @@ final class SharedConfigurationIT {
 
     @Test
     void appliedConfigurationSurvivesARestartAndIgnoresEditsAndOlderVersions() throws IOException {
-        SharedConfig first = store.readOperatorFiles().asSuccessorOf(0, SynchronousStandbys.Mode.ON);
-        SharedConfig second = first.asSuccessorOf(first.version(), SynchronousStandbys.Mode.ON);
+        SharedConfig first = store.readOperatorFiles().asSuccessorOf(0, "", SynchronousStandbys.Mode.ON);
+        SharedConfig second = first.asSuccessorOf(first.version(), "", SynchronousStandbys.Mode.ON);
         store.install(second, ExportAccounts.NONE);
 
         ConfigStore restarted = host("m1", "edited", "");
@@ -122,11 +194,11 @@ final class SharedConfigurationIT {
         Files.writeString(root.resolve("m1/exports"), "10.0.0.1 / ro\n");
         assertThat(store.current()).isEqualTo(atStart);
 
-        assertThat(store.rereadUnlessApplied()).isTrue();
+        assertThat(store.rereadOwnFiles()).isTrue();
         assertThat(store.current().text(SettingsFile.EXPORTS)).contains("10.0.0.1");
 
-        store.install(atStart.asSuccessorOf(0, SynchronousStandbys.Mode.ON), ExportAccounts.NONE);
-        assertThat(store.rereadUnlessApplied()).isFalse();
+        store.install(atStart.asSuccessorOf(0, "", SynchronousStandbys.Mode.ON), ExportAccounts.NONE);
+        assertThat(store.rereadOwnFiles()).isFalse();
     }
 
     @Test
@@ -150,9 +222,9 @@ final class SharedConfigurationIT {
         Files.createSymbolicLink(root.resolve("m1/exports.old"), victim);
 
         store.install(
-                host("m2", "10.0.0.1 / ro\n", "").readOperatorFiles().asSuccessorOf(0, SynchronousStandbys.Mode.ON),
+                host("m2", "10.0.0.1 / ro\n", "").readOperatorFiles().asSuccessorOf(0, "", SynchronousStandbys.Mode.ON),
                 ExportAccounts.NONE);
-        store.updateOperatorFiles();
+        store.updateOperatorFiles(Optional.empty());
 
         assertThat(victim).hasContent("unchanged");
         assertThat(root.resolve("m1/exports")).hasContent("10.0.0.1 / ro");

@@ -7,6 +7,7 @@ import static org.mfsha.agent.runtime.CandidateFixture.elected;
 import static org.mfsha.agent.runtime.CandidateFixture.endOfChangelog;
 import static org.mfsha.agent.runtime.CandidateFixture.inHours;
 
+import org.mfsha.agent.cluster.InstalledConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -165,6 +166,17 @@ final class PromotionTest {
         assertFailed("has not yet fetched MooseFS configuration");
         assertThat(node.calls.all()).isEmpty();
         assertThat(node.directory()).isEqualTo(replicaDir);
+    }
+
+    @Test
+    void failsIfNodeHasOnlyItsOwnFilesAndAnotherNodeHasLed() throws Exception {
+        start();
+        node.cluster.health().configInstalled(new InstalledConfig(0, 7, 7, true));
+
+        startServing();
+
+        assertFailed("has not yet fetched the MooseFS configuration");
+        assertThat(node.calls.all()).isEmpty();
     }
 
     @Test

@@ -3,6 +3,10 @@ package org.mfsha.agent.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.mfsha.agent.master.ConfigStore;
+import org.mfsha.agent.master.ExportAccounts;
+import org.mfsha.agent.config.SettingsFile;
+import java.util.EnumMap;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.admin.readiness.ClientPathMonitor;
-import org.mfsha.agent.admin.readiness.ConfigDegradations;
 import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.admin.readiness.SettingsSync;
@@ -33,13 +36,11 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.messages.ClientConnection;
 import org.mfsha.agent.messages.PeerMessage;
-import org.mfsha.agent.messages.PeerMessage.HealthReport;
 import org.mfsha.agent.messages.PeerStatus;
 import org.mfsha.agent.status.NodeReport;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.status.Role;
-import org.mfsha.agent.status.TakeoverRecords;
 import org.mfsha.agent.transport.Await;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.history.Position;
@@ -80,17 +81,16 @@ final class ReadinessTest {
                 node.cluster.problems(),
                 settings,
                 () -> Duration.ZERO);
+        ConfigStore store = node.launcher.configStore();
+        store.install(store.current(), ExportAccounts.NONE); // A copy of the leader's files.
         sync = new ConfigSync(
                 node.cluster.state(),
                 node.cluster.network(),
                 node.cluster.events(),
                 settings,
                 node.launcher,
+                node.replica.report()::lineage,
                 node.replica::reloadMaster);
-        node.cluster
-                .problems()
-                .registerImmediate(new ConfigDegradations(
-                        "m2", sync, node.cluster.health(), node.cluster.view(), node.cluster.history()));
     }
 
     private void receiveHeartbeat(Role role, long clockOffsetMillis) {
@@ -161,7 +161,9 @@ final class ReadinessTest {
     void wrongClockIsReportedAndStopsEvenAnElectedNode() throws Exception {
         receiveHeartbeat(Role.LEADER, 86_400_000);
         assertThat(reported()).contains(ProblemId.CLOCK_OFFSET);
-        assertThat(monitor.conditions()).map(Condition::reason).containsExactly(Reason.CLOCK_WRONG);
+        assertThat(monitor.conditions(CandidateFixture.BEFORE))
+                .map(Condition::reason)
+                .containsExactly(Reason.CLOCK_WRONG);
 
         node.execute(new Action.StartServing(CandidateFixture.elected(2), CandidateFixture.inHours(1), false));
 
@@ -174,16 +176,30 @@ final class ReadinessTest {
 
     @Test
     void missedConfigurationBlocksOnlyIfItDiffers() throws Exception {
-        SharedConfig same = node.launcher.configStore().current().asSuccessorOf(0, SynchronousStandbys.Mode.OFF);
+        SharedConfig same = node.launcher.configStore().current().asSuccessorOf(0, "", SynchronousStandbys.Mode.OFF);
         node.cluster.health().configVersionExists(same.version());
-        assertThat(monitor.conditions()).isEmpty();
+        assertThat(monitor.conditions(CandidateFixture.BEFORE)).isEmpty();
 
         node.cluster
                 .health()
-                .configVersionExists(same.asSuccessorOf(same.version(), SynchronousStandbys.Mode.STRICT)
+                .configVersionExists(same.asSuccessorOf(same.version(), "", SynchronousStandbys.Mode.STRICT)
                         .version());
 
-        assertThat(monitor.conditions()).map(Condition::reason).containsExactly(Reason.CONFIG_OUTDATED);
+        assertThat(monitor.conditions(CandidateFixture.BEFORE))
+                .map(Condition::reason)
+                .containsExactly(Reason.CONFIG_OUTDATED);
+    }
+
+    @Test
+    void standbyThatWasStartedWithItsOwnTrashSettingIsOutdatedOnceTheConfigurationArrives() throws Exception {
+        ConfigStore store = node.launcher.configStore();
+        assertThat(node.launcher.replaysWithOwnSettings(node.directory())).isFalse();
+        var texts = new EnumMap<>(store.current().texts());
+        texts.put(SettingsFile.MASTER, "KEEP_EMPTY_FILES_IN_TRASH = 1\n");
+
+        store.install(new SharedConfig(1, texts), ExportAccounts.NONE);
+
+        assertThat(node.launcher.replaysWithOwnSettings(node.directory())).isTrue();
     }
 
     @Test
@@ -313,17 +329,6 @@ final class ReadinessTest {
             PeerStatuses.report(node.cluster.health(), "m1", report);
             assertThat(collector.collect().problems()).map(Problem::id).contains(expected);
         });
-    }
-
-    @Test
-    void driftIsStillReportedAfterThisNodeHasTakenOver() throws Exception {
-        node.cluster.history().add(TakeoverRecords.of(1, "m1", Optional.empty(), "first-start", true));
-        node.cluster.health().accept("m1", new HealthReport(0, 0, 7, 0, List.of(), List.of(), Optional.empty(), 1));
-        assertThat(reported()).contains(ProblemId.CONFIG_DRIFT);
-
-        node.takeOver();
-
-        assertThat(reported()).contains(ProblemId.CONFIG_DRIFT);
     }
 
     @Tag("long")

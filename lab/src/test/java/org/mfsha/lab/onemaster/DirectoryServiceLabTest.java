@@ -186,6 +186,18 @@ final class DirectoryServiceLabTest {
     }
 
     @Test
+    void standbyWhoseAccountHasOtherIdsUsesThoseOfTheLeader() throws Exception {
+        try (Cluster cluster = Cluster.start(Cluster.spec(), prepared -> {
+            prepare(prepared.lab());
+            HostFaults.setDirectoryAccount(prepared.lab().host("m2"), WEB + 1);
+        })) {
+            takeOver(cluster, cluster.leader());
+
+            assertThat(mappedOwner(cluster.lab())).containsExactly(WEB, WEB);
+        }
+    }
+
+    @Test
     void changedIdTakesEffectOnlyWhenItIsApplied() throws Exception {
         try (Cluster cluster = Cluster.start(Cluster.spec(), prepared -> prepare(prepared.lab()))) {
             Lab lab = cluster.lab();

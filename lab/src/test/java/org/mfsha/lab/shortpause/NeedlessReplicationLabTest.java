@@ -44,17 +44,15 @@ class NeedlessReplicationLabTest extends SharedClusterTests {
         cluster.setOnCandidates("REPLICATIONS_DELAY_SECONDS", Integer.toString(DELAY_SECONDS));
         for (String candidate : cluster.candidates()) {
             // With a delay of 0, every process is older than the delay, just as an hour-old standby is with the default
-            // of one minute.
+            // of one minute. Without rebalancing, only a missing chunkserver can cause a copy above the goal.
             Files.write(
                     cluster.lab().host(candidate).etc("mfsmaster.cfg"),
-                    List.of("REPLICATIONS_DELAY_INIT = 0", "CHUNKS_LOOP_MIN_TIME = 60"),
+                    List.of(
+                            "REPLICATIONS_DELAY_INIT = 0",
+                            "CHUNKS_LOOP_MIN_TIME = 60",
+                            "CHUNKS_WRITE_REP_LIMIT = 2,1,0,0"),
                     StandardOpenOption.APPEND);
         }
-        // Disable chunk replication on the first leader, so that any new copy must have been created by its successor.
-        Files.writeString(
-                cluster.lab().host(cluster.candidates().getFirst()).etc("mfsmaster.cfg"),
-                "CHUNKS_WRITE_REP_LIMIT = 0\n",
-                StandardOpenOption.APPEND);
     }
 
     /**

@@ -116,7 +116,7 @@ record ContainerExportsCheck(Path file, List<String> entries, List<Inet4Address>
                         file + " admits this host (" + host.getHostAddress() + ") but not the mount in its container "
                                 + mount.address().getHostAddress(),
                         "while this node is the leader, the connection is not masqueraded and mfsmaster refuses it",
-                        "on every candidate, copy the entries for this host with the address " + mount.network()
+                        "copy the entries for this host with the address " + mount.network()
                                 + " and run `mfsha apply`, or run the container in the host's network"));
     }
 

@@ -71,11 +71,27 @@ record ConfigRollout(ClusterConfig nodes, List<Node> recipients, SharedConfig pr
     }
 
     /**
-     * Returns how many nodes must learn of a configuration change. With external election, this node alone is enough,
-     * so an unreachable node can later take over with the old configuration.
+     * Returns how many nodes must learn of a configuration change. With external election, this node alone is enough;
+     * see {@link #requireNoUninformedCandidate}.
      */
     private static int quorum(ClusterConfig nodes) {
         return nodes.isExternal() ? 1 : nodes.quorumSize();
+    }
+
+    /**
+     * Fails if a candidate would miss the change, and could take over without learning of it. That is possible only
+     * with external election, which has no votes.
+     */
+    void requireNoUninformedCandidate() throws IOException {
+        String missing = nodes.candidates().stream()
+                .filter(node -> !recipients.contains(node))
+                .map(Node::name)
+                .collect(Collectors.joining(", "));
+        if (nodes.isExternal() && !missing.isEmpty()) {
+            throw new IOException("nothing was changed: " + missing + " cannot be reached, and with ELECTION = external"
+                    + " could later take over with the previous configuration. Start mfsha there, or add --force and"
+                    + " keep the failover manager stopped there until `mfsha status` shows a hot standby");
+        }
     }
 
     /**

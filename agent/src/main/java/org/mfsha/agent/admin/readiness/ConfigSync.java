@@ -3,6 +3,11 @@ package org.mfsha.agent.admin.readiness;
 import static org.mfsha.agent.admin.readiness.ConfigRequests.TIMEOUT;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.agent.cluster.InstalledConfig;
+import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.messages.PeerMessage.HealthReport;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -53,7 +58,8 @@ import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Distributes the MooseFS configuration together with the cluster-wide settings of mfsha, and validates it on this
- * host. {@link ConfigRollout} makes the decisions of {@link #apply}. Thread-safe.
+ * host. {@link ConfigRollout} makes the decisions of {@link #apply}, and {@link InstalledConfig} those about the
+ * first version. Thread-safe.
  */
 public final class ConfigSync {
     private static final Logger LOG = System.getLogger(ConfigSync.class.getName());
@@ -69,6 +75,7 @@ public final class ConfigSync {
     private final ConfigStore store;
     private final SettingsSync settings;
     private final ConfigRequests requests;
+    private final Supplier<Lineage> log;
     private final Supplier<CompletableFuture<Void>> reloadMaster;
     private final Object applyLock = new Object();
     private final CheckFailure checkFailure = new CheckFailure("the MooseFS configuration");
@@ -77,7 +84,7 @@ public final class ConfigSync {
     private volatile List<Problem> problems = List.of();
 
     @GuardedBy("this")
-    private boolean accountsAdded;
+    private boolean reloadPending;
 
     @GuardedBy("this")
     private boolean validated;
@@ -93,13 +100,19 @@ public final class ConfigSync {
      */
     record State(long version, long digest, long accountsDigest, List<String> warnings) {}
 
-    /** @param reloadMaster makes a serving mfsmaster reload the configuration */
+    /**
+     * Loads the configuration in effect.
+     *
+     * @param log supplies the lineage of this node's log
+     * @param reloadMaster makes a serving mfsmaster reload the configuration
+     */
     public ConfigSync(
             ClusterState cluster,
             Requester requester,
             EventQueue events,
             SettingsSync settings,
             MasterLauncher launcher,
+            Supplier<Lineage> log,
             Supplier<CompletableFuture<Void>> reloadMaster)
             throws IOException {
         this.cluster = cluster;
@@ -110,10 +123,20 @@ public final class ConfigSync {
         this.settings = settings;
         this.requests = new ConfigRequests(cluster.members(), health, requester);
         this.store = launcher.configStore();
+        this.log = log;
         this.reloadMaster = reloadMaster;
         SharedConfig current = store.current();
         this.state = new State(current.version(), current.digest(), 0, List.of());
-        health.configInstalled(current.version(), current.digest());
+        health.configInstalled(installed());
+    }
+
+    private synchronized InstalledConfig installed() throws IOException {
+        SharedConfig config = store.current();
+        return new InstalledConfig(
+                config.version(),
+                config.digest(),
+                config.digestWith(store.accounts().idsFor(config)),
+                store.isFromOwnFiles());
     }
 
     State state() {
@@ -126,6 +149,11 @@ public final class ConfigSync {
      */
     public List<Problem> problems() {
         return Stream.concat(problems.stream(), checkFailure.problem().stream()).toList();
+    }
+
+    /** Returns the degradation of a node whose mfsmaster warns about the configuration. Does not block. */
+    public Optional<Problem> warning() {
+        return ReadinessRules.configWarning(cluster.members().cluster().self().name(), state.warnings());
     }
 
     /** Returns whether the operator's files currently differ from the active configuration. */
@@ -141,24 +169,25 @@ public final class ConfigSync {
     /**
      * Applies this host's configuration files to the cluster.
      *
-     * @param dryRun whether only to validate the files, and to return the changes that they would make
-     * @param allowOutage whether the operator accepts that connected mounts lose rights
-     * @return a report with one line for each node
+     * @return a report with one line for each node or, in a dry run, the changes that the files would make
      * @throws IOException with a message that states whether anything has changed
      */
-    public String apply(boolean dryRun, boolean allowOutage) throws IOException, InterruptedException {
+    public String apply(Api.Apply request) throws IOException, InterruptedException {
         synchronized (applyLock) {
             Update update = readOperatorFiles();
             ConfigRollout rollout = plan(update.config());
+            if (changesMooseFs(update) && !request.force().orElse(false)) {
+                rollout.requireNoUninformedCandidate();
+            }
             String changes = validate(update, rollout.recipients());
             LockoutCheck lockout = checkMounts(update);
             String preview =
                     changes + lockout.report().map(report -> "\n" + report).orElse("");
-            if (lockout.refusal().isPresent() && !allowOutage) {
+            if (lockout.refusal().isPresent() && !request.allowOutage().orElse(false)) {
                 throw new IOException("nothing was changed:\n" + preview + "\n"
                         + lockout.refusal().get());
             }
-            if (dryRun) {
+            if (request.dryRun()) {
                 return preview;
             }
             // Install on this node last. If it is the leader and fails midway, its successor then has the files and not
@@ -172,6 +201,12 @@ public final class ConfigSync {
             health.await(() -> rollout.isConfirmed(observe()), TIMEOUT);
             return rollout.conclude(observe());
         }
+    }
+
+    private boolean changesMooseFs(Update update) throws IOException {
+        SharedConfig config = update.config();
+        return config.digestWith(update.accounts().idsFor(config))
+                != installed().digestWithAccounts();
     }
 
     private LockoutCheck checkMounts(Update update) throws IOException {
@@ -232,8 +267,10 @@ public final class ConfigSync {
             SharedSettings shared = settings.readOperatorFile();
             SynchronousStandbys.Mode mode =
                     shared.appliedTo(cluster.members().config()).synchronous();
-            SharedConfig config = store.readOperatorFiles().asSuccessorOf(health.knownConfigVersion(), mode);
-            return new Update(shared, config, currentAccounts(config, store.accounts()));
+            SharedConfig files = store.readOperatorFiles();
+            ExportAccounts accounts = currentAccounts(files, store.accounts());
+            return new Update(
+                    shared, files.asSuccessorOf(health.knownConfigVersion(), accounts.idsFor(files), mode), accounts);
         } catch (IOException | ConfigException e) {
             throw new IOException("nothing was changed:\n" + Failures.message(e), e);
         }
@@ -368,13 +405,19 @@ public final class ConfigSync {
         // This looks up an account only if the sender has no IDs for it either.
         ExportAccounts accounts = AccountLookup.complete(
                 update.accounts().withFallback(store.accounts()), config, AccountLookup.SHORT_TIMEOUT);
+        Optional<SharedConfig> previous = store.isFromOwnFiles() ? Optional.empty() : Optional.of(store.current());
+        boolean isApplied = SharedConfig.generation(config.version()) > 0;
+        long digestBefore = installed().digestWithAccounts();
         if (store.install(config, accounts)) {
-            launcher.configChanged();
-            health.configInstalled(config.version(), config.digest());
+            if (isApplied || installed().digestWithAccounts() != digestBefore) {
+                launcher.configChanged();
+                reloadPending = true;
+            }
+            health.configInstalled(installed());
             events.selfChanged();
             LOG.log(Level.INFO, "installed {0}", config);
             try {
-                store.updateOperatorFiles();
+                store.updateOperatorFiles(previous);
             } catch (IOException e) {
                 LOG.log(
                         Level.ERROR,
@@ -389,7 +432,7 @@ public final class ConfigSync {
     /** Other nodes see the new version only after the serving mfsmaster has been signalled. */
     private synchronized void reloadIfInstalled() throws IOException, InterruptedException {
         SharedConfig current = store.current();
-        if (current.version() != state.version() || accountsAdded) {
+        if (reloadPending) {
             try {
                 reloadMaster.get().get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             } catch (ExecutionException | TimeoutException e) {
@@ -398,20 +441,48 @@ public final class ConfigSync {
             health.configReloaded();
             state = new State(current.version(), current.digest(), 0, List.of());
             problems = List.of();
-            accountsAdded = false;
+            reloadPending = false;
             validated = false;
+            nextHostCheck = BootClock.nanos();
+        } else if (current.version() != state.version()) {
+            state = new State(current.version(), state.digest(), state.accountsDigest(), state.warnings());
             nextHostCheck = BootClock.nanos();
         }
     }
 
-    /** Fetches a newer configuration if there is one. Should be called about once a second. */
+    /** Fetches a newer configuration, or publishes the first one. Should be called about once a second. */
     void catchUp() throws IOException, InterruptedException {
+        publishFirstVersion();
         Optional<Update> update = requests.fetchNewer(state.version());
+        if (update.isEmpty()) {
+            update = fetchUnversioned();
+        }
         if (update.isPresent()) {
             install(update.get());
         } else {
             reloadIfInstalled();
         }
+    }
+
+    /** Publishes the files with which mfsmaster serves. A later edit by the operator stays unapplied. */
+    private synchronized void publishFirstVersion() throws IOException, InterruptedException {
+        InstalledConfig.Knowledge known = cluster.configKnowledge(log.get());
+        if (health.installedConfig()
+                .mustPublish(known, CoreClient.isServing(cluster.view().get()))) {
+            SharedConfig served = store.current();
+            store.install(served.asFirstVersion(store.accounts().idsFor(served), known.mode()), store.accounts());
+            health.configInstalled(installed());
+            reloadIfInstalled();
+            LOG.log(Level.INFO, "the MooseFS configuration of this node is now that of the cluster");
+        }
+    }
+
+    private Optional<Update> fetchUnversioned() throws IOException {
+        InstalledConfig.Knowledge known = cluster.configKnowledge(log.get());
+        Optional<HealthReport> leader = known.otherLeader().map(health.current()::get);
+        return leader.isPresent() && health.installedConfig().mustCopy(known, leader.get())
+                ? Optional.of(requests.fetch(known.otherLeader().orElseThrow()))
+                : Optional.empty();
     }
 
     /**
@@ -440,9 +511,7 @@ public final class ConfigSync {
         List<SettingsFile> edited = config.differences(store.readOperatorFiles());
         ExportAccounts resolved = AccountLookup.all(config, AccountLookup.TIMEOUT);
         addAccounts(resolved);
-        if (!omittedExports().isEmpty()) {
-            addAccountsOfLeader();
-        }
+        useAccountsOfLeader(config);
         ExportAccounts used = store.accounts();
         boolean revalidate;
         synchronized (this) {
@@ -459,33 +528,46 @@ public final class ConfigSync {
         }
     }
 
-    /** Gives a node that has never resolved an account the same exports as the leader. */
-    private void addAccountsOfLeader() throws IOException, InterruptedException {
+    /** Gives this node the same exports as the leader, if it has never resolved an account or has found other IDs. */
+    private void useAccountsOfLeader(SharedConfig config) throws IOException, InterruptedException {
         String self = cluster.members().cluster().self().name();
         Optional<String> leader =
                 cluster.view().get().leader().map(NodeId::name).filter(name -> !name.equals(self));
-        if (leader.isEmpty()) {
+        long digest = SharedConfig.digest(store.accounts().describe(config));
+        boolean differs = leader.map(health.current()::get)
+                .filter(report -> report.accountsDigest() != 0 && report.accountsDigest() != digest)
+                .isPresent();
+        if (leader.isEmpty() || (!differs && omittedExports().isEmpty())) {
             return;
         }
-        ExportAccounts accounts;
+        Update ofLeader;
         try {
-            accounts = requests.fetch(leader.get()).accounts();
+            ofLeader = requests.fetch(leader.get());
         } catch (IOException e) {
             // The check continues, so that it reports the omitted exports. The next one tries again.
             LOG.log(Level.DEBUG, "could not fetch the IDs of the accounts from {0}: {1}", leader.get(), e);
             return;
         }
-        addAccounts(accounts);
+        synchronized (this) {
+            // The IDs of an older version must not undo those that were just applied.
+            boolean isCurrent = ofLeader.config().version() >= store.current().version();
+            reloadIf(isCurrent ? store.replaceAccounts(ofLeader.accounts()) : store.addAccounts(ofLeader.accounts()));
+        }
     }
 
     private synchronized void addAccounts(ExportAccounts found) throws IOException, InterruptedException {
-        if (store.addAccounts(found)) {
+        reloadIf(store.addAccounts(found));
+    }
+
+    private synchronized void reloadIf(boolean accountsChanged) throws IOException, InterruptedException {
+        if (accountsChanged) {
             LOG.log(
                     Level.INFO,
                     "the exports now use the IDs {0}",
                     store.accounts().describe(store.current()));
             launcher.configChanged();
-            accountsAdded = true;
+            health.configInstalled(installed());
+            reloadPending = true;
             reloadIfInstalled();
         }
     }

@@ -1,5 +1,6 @@
 package org.mfsha.agent.admin.readiness;
 
+import org.mfsha.core.history.Lineage;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -203,10 +204,10 @@ public final class ReadinessMonitor implements AutoCloseable {
                 leaderProbe.finding().map(LeaderProbe.Silence::endpoints).orElse(List.of()));
     }
 
-    /** Returns the results that may keep this candidate from taking over. Does not block. */
-    public List<Condition> conditions() {
+    /** Returns the results that may keep a candidate whose log has this lineage from taking over. Does not block. */
+    public List<Condition> conditions(Lineage log) {
         List<Condition> found = new ArrayList<>();
-        Optional<String> outdated = cluster.outdatedConfigReason();
+        Optional<String> outdated = cluster.outdatedConfigReason(log);
         if (outdated.isPresent() && !cluster.health().isAdoptingConfig()) {
             Reason.CONFIG_OUTDATED.addTo(found, outdated);
         }

@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.master.ExportAccounts;
-import org.mfsha.agent.messages.PeerMessage.HealthReport;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 
@@ -75,30 +74,6 @@ final class ReadinessRules {
                     "check the directory service, or remove a deleted account from the exports"));
         }
         return problems;
-    }
-
-    /**
-     * Reports a configuration that differs from the leader's. Different versions do not count, because one of the two
-     * nodes is about to fetch the other's configuration.
-     */
-    static Optional<Problem> drift(String node, ConfigSync.State local, String leader, HealthReport leaderReport) {
-        if (local.version() != leaderReport.configVersion()) {
-            return Optional.empty();
-        }
-        if (local.digest() != leaderReport.configDigest()) {
-            return Optional.of(ProblemId.CONFIG_DRIFT.problem(
-                    node,
-                    "its MooseFS configuration differs from that of " + leader,
-                    "`mfsha doctor` shows the differences; run `mfsha apply` "
-                            + "on the node that has the correct configuration"));
-        }
-        boolean resolved = local.accountsDigest() != 0 && leaderReport.accountsDigest() != 0;
-        return resolved && local.accountsDigest() != leaderReport.accountsDigest()
-                ? Optional.of(ProblemId.CONFIG_DRIFT.problem(
-                        node,
-                        "a user or group in mfsexports.cfg has a different ID than on " + leader,
-                        "make the IDs equal and run `mfsha apply`, or use numeric UID:GID pairs"))
-                : Optional.empty();
     }
 
     /**

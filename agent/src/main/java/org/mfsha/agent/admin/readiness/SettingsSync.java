@@ -1,5 +1,6 @@
 package org.mfsha.agent.admin.readiness;
 
+import org.mfsha.agent.config.SharedConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -146,21 +147,30 @@ public final class SettingsSync {
                 received -> new Requests.Changes(validate(SharedSettings.received(received.values()))));
     }
 
-    /** Installs the settings of a newer version. The version is saved last, so an interrupted call is repeated. */
+    /**
+     * Installs the settings of a newer version. The version is saved last, so an interrupted call is repeated. The
+     * first leader's version leaves mfsha.cfg unchanged, because no operator has asked to replace its values.
+     */
     synchronized void install(Update update) throws IOException {
         if (update.config().version() <= version) {
             return;
         }
+        if (SharedConfig.generation(update.config().version()) > 0) {
+            write(update.settings());
+        }
+        DurableFile.rewrite(versionFile, List.of(Long.toString(update.config().version())));
+        version = update.config().version();
+    }
+
+    private void write(SharedSettings settings) throws IOException {
         try {
-            Config changed = update.settings().appliedTo(members.config());
-            update.settings().writeTo(file);
-            current = update.settings();
+            Config changed = settings.appliedTo(members.config());
+            settings.writeTo(file);
+            current = settings;
             reconfigure.accept(changed);
         } catch (ConfigException e) {
             throw new IOException(e.getMessage(), e);
         }
-        DurableFile.rewrite(versionFile, List.of(Long.toString(update.config().version())));
-        version = update.config().version();
     }
 
     /** Fetches newer settings on a witness. Other nodes receive them through {@link ConfigSync}. */

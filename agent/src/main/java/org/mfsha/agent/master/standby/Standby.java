@@ -388,7 +388,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
     }
 
     @Override
-    public synchronized Lineage lineage() {
+    public Lineage lineage() {
         return position.lineage();
     }
 

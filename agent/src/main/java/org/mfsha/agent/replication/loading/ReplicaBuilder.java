@@ -94,6 +94,11 @@ public final class ReplicaBuilder {
         return versions(lifecycle, launcher.installedRelease());
     }
 
+    /** Returns whether a standby must be replaced; see {@link MasterLauncher#replaysWithOwnSettings}. */
+    public boolean replaysWithOwnSettings(Standby standby) {
+        return launcher.replaysWithOwnSettings(standby.replica().directory());
+    }
+
     /** Returns why the running standby's mfsmaster must not take over from the leader's. Does not block. */
     public Optional<String> runningTooOldReason(ReplicaLifecycle lifecycle) {
         return versions(lifecycle, Optional.empty()).runningTooOldReason();

@@ -1,5 +1,6 @@
 package org.mfsha.agent.replication.state;
 
+import org.mfsha.core.history.Lineage;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.backup.archive.ActiveFiles;
@@ -39,6 +40,17 @@ public sealed interface ReplicaState {
                         !standby.exited().isDone());
             case Serving(ActiveMaster activeMaster) ->
                 new ReplicaStatus(activeMaster.position(), activeMaster.metadataId(), false);
+        };
+    }
+
+    /** Returns the epochs of this node's log. */
+    default Lineage lineage() {
+        return switch (this) {
+            case NoData _ -> Lineage.EMPTY;
+            case OnDisk(DiskData data) -> data.lineage();
+            case Receiving(ReceivedLog log) -> log.lineage();
+            case Hot(Standby standby) -> standby.lineage();
+            case Serving(ActiveMaster activeMaster) -> activeMaster.lineage();
         };
     }
 

@@ -86,7 +86,7 @@ final class CrashMasterOperationTest {
     @Test
     void waitsWhileTheOnlyStandbyIsDegraded() throws Exception {
         var nodes = HEALTHY.status().nodes().stream().map(RecordJson::toMap).toList();
-        nodes.get(1).put("degradations", List.of(RecordJson.toMap(ProblemId.CONFIG_DRIFT.problem("m2", "", ""))));
+        nodes.get(1).put("degradations", List.of(RecordJson.toMap(ProblemId.CONFIG_WARNING.problem("m2", "", ""))));
 
         assertDeferred(healthyWith("nodes", nodes), "degraded");
     }

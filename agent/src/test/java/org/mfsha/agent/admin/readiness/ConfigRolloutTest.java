@@ -88,6 +88,16 @@ final class ConfigRolloutTest {
     }
 
     @Test
+    void unreachableCandidateIsAnObstacleOnlyWithExternalElection() throws IOException {
+        plan("m1", "w1").requireNoUninformedCandidate();
+        nodes = new ClusterConfig(M1, List.of(M1, M2), 9430, ElectionMode.EXTERNAL, 0);
+        plan("m1", "m2").requireNoUninformedCandidate();
+
+        assertThatThrownBy(() -> plan("m1").requireNoUninformedCandidate())
+                .hasMessageContainingAll("nothing was changed", "m2 cannot be reached", "--force");
+    }
+
+    @Test
     void validatesOnThisNodeEvenIfItsOwnReportIsLate() throws IOException {
         assertThat(plan("m2", "w1").recipients()).containsExactly(M1, M2, W1);
     }

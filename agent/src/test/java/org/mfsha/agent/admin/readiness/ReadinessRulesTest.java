@@ -12,7 +12,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.cluster.ClockRules;
 import org.mfsha.agent.master.ExportAccounts;
-import org.mfsha.agent.messages.PeerMessage.HealthReport;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 import org.mfsha.core.NodeId;
@@ -46,15 +45,6 @@ final class ReadinessRulesTest {
     }
 
     @Test
-    void reportsDriftOnlyForEqualVersionsAndResolvedAccounts() {
-        assertThat(drift(1, 10, 20)).isEmpty();
-        assertThat(drift(2, 11, 20)).isEmpty();
-        assertThat(drift(1, 10, 0)).isEmpty();
-        assertThat(drift(1, 11, 20).orElseThrow().message()).contains("configuration differs");
-        assertThat(drift(1, 10, 21).orElseThrow().message()).contains("a different ID");
-    }
-
-    @Test
     void distinguishesUnresolvedAccountFromOneWithOtherIds() {
         var used = ExportAccounts.decode(List.of("account USER 1:1 web"));
         var changed = ExportAccounts.decode(List.of("account USER 2:2 web"));
@@ -66,14 +56,6 @@ final class ReadinessRulesTest {
         assertThat(ReadinessRules.configProblems(List.of(), used, changed))
                 .map(Problem::id)
                 .containsExactly(ProblemId.CONFIG_NOT_APPLIED);
-    }
-
-    private static Optional<Problem> drift(long version, long digest, long accounts) {
-        return ReadinessRules.drift(
-                "m2",
-                new ConfigSync.State(version, digest, accounts, List.of()),
-                "m1",
-                new HealthReport(1, 1, 10, 20, List.of(), List.of(), Optional.empty(), 1));
     }
 
     @ParameterizedTest

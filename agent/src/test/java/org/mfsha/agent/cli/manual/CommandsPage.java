@@ -102,7 +102,7 @@ public final class CommandsPage {
                 .item("DATA_PATH/history.jsonl, lost", "takeover history, and the changes lost in each takeover")
                 .item(
                         "DATA_PATH/moosefs-config, moosefs-config-version, settings-version",
-                        "MooseFS configuration distributed by `mfsha apply`, the latest configuration "
+                        "the MooseFS configuration of the cluster, the latest configuration "
                                 + "version known to exist, and the one last written to mfsha.cfg")
                 .item("DATA_PATH/export-accounts", "the last known IDs of the users and groups in the exports")
                 .item(
