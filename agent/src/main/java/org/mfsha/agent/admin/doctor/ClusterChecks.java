@@ -1,10 +1,7 @@
 package org.mfsha.agent.admin.doctor;
 
-import static java.util.Objects.requireNonNull;
-
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,7 +17,7 @@ import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
  * Builds the checks that need a running agent. Queries the local agent for the cluster status and for the MooseFS
- * settings of each candidate.
+ * version of each candidate.
  */
 public final class ClusterChecks {
     private final ControlClient agent;
@@ -75,37 +72,26 @@ public final class ClusterChecks {
     }
 
     private void compareCandidates(ClusterConfig cluster, List<Check> checks) {
-        Map<String, NodeFiles> filesByNode = new LinkedHashMap<>();
+        Map<String, MooseVersion> installed = new HashMap<>();
         for (Node candidate : cluster.nodes()) {
             if (!candidate.kind().hasReplica()) {
                 continue;
             }
+            String name = candidate.name();
             if (!isReachable(candidate)) { // The agent's status already lists the unreachable node as a problem.
-                checks.add(new NotChecked("the MooseFS settings of " + candidate.name(), "it is not reachable"));
+                checks.add(new NotChecked("the MooseFS version of " + name, "it is not reachable"));
                 continue;
             }
             try {
-                var request = new Api.ReadSettings(candidate.name());
-                filesByNode.put(candidate.name(), NodeFiles.of(agent.request(Api.SETTINGS, request)));
+                MooseVersion.parse(agent.request(Api.SETTINGS, new Api.ReadSettings(name))
+                                .version())
+                        .ifPresentOrElse(
+                                version -> installed.put(name, version),
+                                () -> checks.add(VersionsCheck.unknownOn(name)));
             } catch (ControlException e) {
-                checks.add(new CheckFailed("the MooseFS settings of " + candidate.name(), Failures.message(e)));
+                checks.add(new CheckFailed("the MooseFS version of " + name, Failures.message(e)));
             }
         }
-        String localNode = cluster.self().name();
-        String reference = status.flatMap(Status::leader)
-                .filter(filesByNode::containsKey)
-                .or(() -> filesByNode.keySet().stream().findFirst())
-                .orElse("");
-        boolean leads = status.flatMap(Status::leader).equals(Optional.of(reference));
-        filesByNode.forEach((name, files) -> {
-            if (!name.equals(reference)) {
-                checks.add(new DriftCheck(localNode, requireNonNull(filesByNode.get(reference)), files, leads));
-            }
-        });
-        Map<String, MooseVersion> installed = new HashMap<>();
-        filesByNode.forEach((name, files) -> MooseVersion.parse(files.version())
-                .ifPresentOrElse(
-                        version -> installed.put(name, version), () -> checks.add(VersionsCheck.unknownOn(name))));
         Status current = status.orElseThrow();
         if (!installed.isEmpty()) {
             checks.add(VersionsCheck.of(current.leader(), current.nodes(), installed));

@@ -1,8 +1,11 @@
 package org.mfsha.agent.admin.operations;
 
+import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.master.MasterProgram;
+import java.util.ArrayList;
+import java.util.List;
 import java.io.IOException;
 import java.util.function.Supplier;
-import org.mfsha.agent.admin.doctor.NodeFiles;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.control.Api;
@@ -30,10 +33,16 @@ public final class SettingsOperation implements RoutedOperation<Api.ReadSettings
     public Api.MasterSettings run(Api.ReadSettings request, Caller caller) throws OperationException {
         Config local = config.get();
         try {
-            return NodeFiles.readLocal(local.cluster().self().name(), local.master())
-                    .toSettings(local.cluster().candidates().stream()
-                            .map(Node::name)
-                            .toList());
+            List<Api.NamedText> files = new ArrayList<>();
+            for (SettingsFile file : SettingsFile.values()) {
+                file.read(local.master().cfg())
+                        .ifPresent(text -> files.add(new Api.NamedText(file.defaultName(), text)));
+            }
+            return new Api.MasterSettings(
+                    local.cluster().self().name(),
+                    MasterProgram.version(local.master().program()),
+                    files,
+                    local.cluster().candidates().stream().map(Node::name).toList());
         } catch (IOException | RuntimeException e) {
             throw new OperationException("could not read the mfsmaster settings: " + e.getMessage());
         }

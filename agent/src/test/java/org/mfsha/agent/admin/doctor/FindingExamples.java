@@ -10,7 +10,6 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.master.InterposerProbe;
 import org.mfsha.agent.master.MemoryRequirement;
 import org.mfsha.agent.status.Problem;
@@ -70,7 +69,6 @@ public final class FindingExamples {
                 new DiskCheck(DATA_PATH, 5 * GIB, 2 * GIB, 0, 20 * GIB),
                 new DiskCheck(DATA_PATH, 20 * GIB, 2 * GIB, 0, 20 * GIB),
                 ContainerExportsCheckTest.check("10.77.0.0/24"),
-                new DriftCheck("m2", files("m1", "A = 1"), files("m2", "A = 2"), true),
                 new EmergencySavesCheck(List.of(Path.of("/tmp/metadata.mfs.emergency"))),
                 new ExportsCheck(Path.of("/etc/mfs/mfsexports.cfg"), 0),
                 new ChunkserverConfigCheck(
@@ -171,13 +169,6 @@ public final class FindingExamples {
                 Optional.empty());
         return StatusExamples.of("m1", Optional.of("m1"), "", 2, List.of(), List.of())
                 .withLastTakeover(Optional.of(takeover));
-    }
-
-    private static NodeFiles files(String node, String setting) {
-        return new NodeFiles(
-                node,
-                "",
-                Map.of(SettingsFile.EXPORTS, setting, SettingsFile.TOPOLOGY, setting, SettingsFile.MASTER, setting));
     }
 
     private static ServingCheck serving(List<Chunkserver> servers, List<Client> clients, boolean degraded) {
