@@ -216,6 +216,7 @@ final class ChaosRun implements AutoCloseable {
             return observation
                     .result(kinds, description + " -> " + after.leader() + " is the leader", verdict)
                     .with(appends)
+                    .with(observer.mixedCounts())
                     .with("round_ms", (System.nanoTime() - roundNanos) / 1_000_000);
         } catch (TimeoutException timeout) {
             Violation violation =

@@ -259,6 +259,24 @@ enum FaultKind {
         };
     }
 
+    /** Returns whether the mounts on the leader's host may stay alive, but be unable to reach its successor. */
+    boolean isolatesLeader() {
+        return switch (this) {
+            case HOST_FROZEN,
+                    LINK_CUT,
+                    CABLE_PULLED,
+                    LINK_FLAPS,
+                    DEAF,
+                    NOT_HEARD,
+                    CUT_FROM_PEERS,
+                    PACKET_LOSS,
+                    NETWORK_RESTARTED,
+                    GUARD_FROZEN_AND_CUT,
+                    QUORUM_LOST -> true;
+            default -> false;
+        };
+    }
+
     /** Returns whether the fault can be used with a plain mfsmaster, whose restart replaces a switchover. */
     boolean supportsPlainMooseFs() {
         return switch (this) {

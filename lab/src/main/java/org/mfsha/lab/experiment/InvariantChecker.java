@@ -19,6 +19,7 @@ import org.mfsha.lab.load.Completion;
 import org.mfsha.lab.load.ErrnoNames;
 import org.mfsha.lab.load.FileOperation.Kind;
 import org.mfsha.lab.load.Finding;
+import org.mfsha.lab.load.MixedJobs;
 
 /**
  * Checks the observations of a round against mfsha's guarantees. A finding is a violation unless a case of {@link
@@ -49,6 +50,9 @@ final class InvariantChecker {
             Finding.Kind.CORRECTED_SHARED_READS, Permitted.CORRECTED_SHARED_READS,
             Finding.Kind.LASTING_RESIZED_READS, Permitted.LASTING_RESIZED_READS,
             Finding.Kind.APPEND_GAPS, Permitted.APPEND_GAPS);
+
+    private static final Set<Finding.Kind> CAUSED_BY_STALE_CACHE =
+            Set.of(Finding.Kind.LASTING_SHARED_READS, Finding.Kind.WRONG_SHARED_DATABASES);
 
     private final Observation observation;
     private final Verdict verdict = new Verdict();
@@ -205,12 +209,21 @@ final class InvariantChecker {
         boolean isRefusal = REMOVALS.contains(error.operation().kind())
                 && ErrnoNames.in(error.detail()).equals(Optional.of("EIO"))
                 && observation.refusals().contains(error.message());
+        boolean isOfDatabase = error.operation().path().startsWith(MixedJobs.DATABASE);
         return during(error, Permitted.INTERRUPTED_SNAPSHOT, error.isInterruptedSnapshot())
                 .or(() -> during(error, Permitted.REFUSED_REMOVAL, isRefusal))
-                .or(() -> ifFits(
-                        Permitted.OVERTAKEN_APPEND,
-                        RemoteJobs.isOvertakenAppend(error.message()) && observation.hadExpectedTakeover()))
-                .or(() -> ifFits(Permitted.ERROR_AFTER_LOSS, hasPermittedLoss && isLostInodeError(error.message())));
+                .or(() ->
+                        ifFits(Permitted.OVERTAKEN_APPEND, isOnAbsentMount(error) && observation.hadExpectedTakeover()))
+                .or(() -> ifFits(Permitted.ERROR_AFTER_LOSS, hasPermittedLoss && isLostInodeError(error.message())))
+                // SQLite reports no errno for a lost journal, and no later check can find that loss.
+                .or(() -> during(error, Permitted.ERROR_AFTER_LOSS, isOfDatabase && admitsLoss()));
+    }
+
+    private boolean isOnAbsentMount(Completion error) {
+        return observation.faults().stream()
+                .filter(Permitted.OVERTAKEN_APPEND::appliesTo)
+                .map(fault -> fault.kind().cutsClient() ? RemoteJobs.HOST : fault.host())
+                .anyMatch(host -> RemoteJobs.isOvertakenAppend(error.message(), host));
     }
 
     private static boolean isLostInodeError(String error) {
@@ -237,7 +250,7 @@ final class InvariantChecker {
         Anomaly wrong = finding.anomaly();
         return Optional.ofNullable(COMPARED_WITH_CONTROL.get(finding.kind()))
                 .or(() -> reportedLoss(wrong))
-                .or(() -> finding.kind() == Finding.Kind.LASTING_SHARED_READS
+                .or(() -> CAUSED_BY_STALE_CACHE.contains(finding.kind())
                         ? permittedStaleRead(false, wrong.acknowledgedNanos() - wrong.writtenNanos())
                         : Optional.empty());
     }

@@ -3,6 +3,8 @@ package org.mfsha.lab.experiment;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.mfsha.lab.Lab;
@@ -10,11 +12,15 @@ import org.mfsha.lab.LabException;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.Completion;
+import org.mfsha.lab.load.MixedJobs;
 import org.mfsha.lab.load.ModelWorkload;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.lab.system.Await;
 
-/** Runs a slow data load, an unrelated job and a {@link ModelWorkload} on a candidate. Not thread-safe. */
+/**
+ * Runs a slow data load, an unrelated job and a {@link ModelWorkload} on a candidate. The mount of the first two is
+ * also a guest of the {@link MixedJobs}. Not thread-safe.
+ */
 final class LocalClient implements AutoCloseable {
     private static final ProcessSelector MFSMOUNT = new ProcessSelector.Named("mfsmount");
     private static final Duration OPERATION_INTERVAL = Duration.ofMillis(100);
@@ -26,6 +32,10 @@ final class LocalClient implements AutoCloseable {
     private final String host;
     private final long seed;
     private final Consumer<Completion> history;
+
+    /** The appends to the shared log. Their job has no host in its name, so {@link JobRecorder} cannot discard them. */
+    private final Queue<Completion> guestAppends = new ConcurrentLinkedQueue<>();
+
     private Lab.TemporaryMount mount;
     private Workload workload;
     private ModelWorkload models;
@@ -54,6 +64,11 @@ final class LocalClient implements AutoCloseable {
         workload.awaitProgress(startNanos, PROGRESS_OPERATIONS, HUNG_OPERATION_TIMEOUT);
     }
 
+    /** Lets the mount take part in new jobs. They must be closed before {@link #verify}. */
+    void join(MixedJobs jobs, Duration pause) throws IOException {
+        jobs.addGuest(mount.path(), pause, done -> guestAppends.add(RemoteJobs.locate(done, host)));
+    }
+
     /** Returns the results of the jobs that have a model. Call this before {@link #verify}, with the same argument. */
     ModelWorkload.Report compareWithModels(boolean hostKilled)
             throws IOException, InterruptedException, TimeoutException {
@@ -68,9 +83,11 @@ final class LocalClient implements AutoCloseable {
      */
     List<Anomaly> verify(boolean hostKilled) throws IOException, InterruptedException, TimeoutException {
         if (!hostKilled) {
+            guestAppends.forEach(history);
             Lab.requireMatch(lab.processes(host, MFSMOUNT).size(), MFSMOUNT, host);
             workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, HUNG_OPERATION_TIMEOUT);
         }
+        guestAppends.clear();
         List<Anomaly> missing = Await.within(
                 "verification for " + host,
                 HUNG_OPERATION_TIMEOUT.plusMinutes(1),

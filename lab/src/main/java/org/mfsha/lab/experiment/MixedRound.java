@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.SequencedMap;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -23,10 +22,15 @@ import org.mfsha.lab.system.Await;
  * the two others share all files. Not thread-safe.
  */
 final class MixedRound implements AutoCloseable {
+    /** The name of the jobs, after their kind. */
+    static final String NAME = "mixed";
+
     private static final Duration TIMEOUT = Duration.ofMillis(OutageBounds.HUNG_OPERATION_MILLIS);
 
     /** In this time, each mount reads the other's files, and so has them in its cache. */
     private static final Duration WORK = Duration.ofSeconds(1);
+
+    private static final Duration GUEST_PAUSE = Duration.ofMillis(200);
 
     private final MixedJobs jobs;
 
@@ -53,8 +57,8 @@ final class MixedRound implements AutoCloseable {
             }
         }
         Path guestMount = lab.mount(guest);
-        jobs = new MixedJobs(lab, mounts, "mixed." + number, seed, observer);
-        jobs.addGuest(guestMount, guestObserver);
+        jobs = new MixedJobs(lab, mounts, NAME + "." + number, seed, observer);
+        jobs.addGuest(guestMount, GUEST_PAUSE, guestObserver);
         jobs.awaitWork(WORK, TIMEOUT);
     }
 
@@ -80,15 +84,14 @@ final class MixedRound implements AutoCloseable {
         return violations;
     }
 
-    /** Returns the counts of a report by their names in the results, except for those of its models. */
-    static Map<String, Object> counts(MixedJobs.Report report) {
-        Map<String, Object> counts = new LinkedHashMap<>(report.toJson());
-        counts.put("counter_reads", report.counterReads().total());
-        counts.put("corrected_stale_reads", report.counterReads().corrected());
-        counts.put("lasting_stale_reads", report.counterReads().lasting().size());
-        counts.putAll(report.lines().toJson());
-        counts.put("missing", report.missing().stream().map(Object::toString).toList());
-        return counts;
+    /** Adds the counts of a report to a result, except for those of its {@link MixedJobs.Report#models}. */
+    static RoundResult withCounts(RoundResult result, MixedJobs.Report report) {
+        return result.with(report.toJson())
+                .with("counter_reads", report.counterReads().total())
+                .with("corrected_stale_reads", report.counterReads().corrected())
+                .with("lasting_stale_reads", report.counterReads().lasting().size())
+                .with(report.lines())
+                .with("missing", report.missing().stream().map(Object::toString).toList());
     }
 
     @Override

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -32,10 +33,10 @@ import org.mfsha.lab.experiment.Observation.SlowOperation;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.AppendCounts;
 import org.mfsha.lab.load.Completion;
-import org.mfsha.lab.load.CounterLoad;
 import org.mfsha.lab.load.ErrnoNames;
 import org.mfsha.lab.load.FileOperation.Kind;
 import org.mfsha.lab.load.LockContentionLoad;
+import org.mfsha.lab.load.MixedJobs;
 import org.mfsha.lab.load.ModelWorkload;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.lab.system.Await;
@@ -47,7 +48,7 @@ import org.mfsha.lab.watch.SplitBrainMonitor;
  */
 final class Observer implements AutoCloseable {
     static final String NAME = "chaos";
-    static final String COUNTER_JOB = "counter-" + NAME;
+    static final String COUNTER_JOB = MixedJobs.COUNTER + MixedRound.NAME;
 
     /** The number of clients that the lab must have. */
     static final int CLIENTS = 3;
@@ -70,7 +71,9 @@ final class Observer implements AutoCloseable {
     /** Throttles the workload. The machine has few CPUs, and a chaos run does not measure throughput. */
     private static final Duration OPERATION_INTERVAL = Duration.ofMillis(12);
 
-    private static final Duration MAX_COUNTER_PAUSE = Duration.ofSeconds(3);
+    /** Few faults then hit a guest of the mixed jobs during an append, which would lengthen the round by minutes. */
+    private static final Duration GUEST_PAUSE = Duration.ofSeconds(1);
+
     private static final Duration POLL_INTERVAL = Duration.ofMillis(40);
 
     private final Lab lab;
@@ -78,11 +81,16 @@ final class Observer implements AutoCloseable {
     private final SplitBrainMonitor monitor;
     private final Workload workload;
     private final LockContentionLoad locks;
-    private final CounterLoad counters;
+    private final SequencedMap<String, Path> mixedMounts = new TreeMap<>();
     private final ModelWorkload models;
     private final Map<String, LocalClient> localClients = new TreeMap<>();
     private final JobRecorder jobs = new JobRecorder();
     private final Consumer<Completion> recorders;
+    private final long seed;
+    private MixedJobs mixed;
+    private int mixedCount;
+    private AppendCounts mixedLines = AppendCounts.NONE;
+    private Map<String, Object> mixedCounts = Map.of();
     private int reportedConcurrentMasters;
     private int reportedServers;
 
@@ -93,6 +101,7 @@ final class Observer implements AutoCloseable {
      */
     Observer(Lab lab, Path output, long seed) throws IOException, InterruptedException, TimeoutException {
         this.lab = lab;
+        this.seed = seed;
         Path first = lab.mount("client1");
         Path second = lab.mount("client2");
         history = new HistoryFile(output.resolve("history.tsv"));
@@ -100,19 +109,33 @@ final class Observer implements AutoCloseable {
         recorders = history.andThen(jobs);
         workload = Workload.site(lab, NAME, seed, OPERATION_INTERVAL, recorders);
         locks = new LockContentionLoad(first, second, NAME, recorders);
-        // A waiting flock occupies a thread of its mount, so the counters share no mount with other jobs.
         // With some builds of mfsmount, expired attributes would refresh the cache, and hide a missed invalidation.
-        Map<String, Path> counterMounts = new TreeMap<>();
         for (Host client : lab.hosts(HostKind.CLIENT)) {
             Lab.TemporaryMount mount = lab.mountTemporarily(client.name(), "-o", "mfsattrcacheto=600");
-            counterMounts.put(client.name(), mount.path());
+            mixedMounts.put(client.name(), mount.path());
         }
-        counters = new CounterLoad(counterMounts, COUNTER_JOB, MAX_COUNTER_PAUSE, recorders);
         models = new ModelWorkload(lab, List.of("client1", "client2"), NAME, PRIVATE_FILES, seed, recorders);
         for (Host host : lab.hosts(HostKind.CANDIDATE)) {
             localClients.put(host.name(), new LocalClient(lab, host.name(), seed, recorders));
         }
+        mixed = startMixedJobs();
         workload.awaitProgress(System.nanoTime(), WARM_UP_OPERATIONS, PROGRESS_TIMEOUT);
+    }
+
+    /** Starts the jobs for the next round. Each host that a fault can hit appends to their shared log. */
+    private MixedJobs startMixedJobs() throws IOException, InterruptedException, TimeoutException {
+        mixedCount++;
+        var started = new MixedJobs(lab, mixedMounts, MixedRound.NAME + "." + mixedCount, seed + mixedCount, recorders);
+        started.addGuest(
+                mixedMounts.lastEntry().getValue(),
+                GUEST_PAUSE,
+                done -> recorders.accept(RemoteJobs.locate(done, RemoteJobs.HOST)));
+        for (LocalClient client : localClients.values()) {
+            client.join(started, GUEST_PAUSE);
+        }
+        // A power cut of all nodes must not undo the creation of the files.
+        started.awaitWork(Duration.ofNanos(OutageBounds.UNSYNCED_WINDOW_NANOS), HUNG_OPERATION_TIMEOUT);
+        return started;
     }
 
     /** See {@link Workload#overwriteIdleImages}. */
@@ -158,14 +181,19 @@ final class Observer implements AutoCloseable {
         }
         List<SlowOperation> slowOperations =
                 faults.stream().anyMatch(OutageBounds::mayOrphanChunkLock) ? slowDataOperations(start) : List.of();
+        mixed.awaitWorkSince(end, HUNG_OPERATION_TIMEOUT);
+        MixedJobs.Report mixedReport = mixed.verify(HUNG_OPERATION_TIMEOUT);
+        mixed.close();
+        missing.addAll(mixedReport.missing());
+        mixedLines = mixedReport.lines();
+        mixedCounts = mixedReport.toJson();
         // These jobs have continued during the other checks, while their slowed mounts caught up with the fault.
-        ModelWorkload.Report modelReport = models.verify(HUNG_OPERATION_TIMEOUT);
+        ModelWorkload.Report modelReport = models.verify(HUNG_OPERATION_TIMEOUT).plus(mixedReport.models());
         for (Map.Entry<String, LocalClient> client : localClients.entrySet()) {
             boolean killed = killedHosts.contains(client.getKey());
             modelReport = modelReport.plus(client.getValue().compareWithModels(killed));
             missing.addAll(client.getValue().verify(killed));
         }
-        CounterLoad.Reads counterReads = counters.awaitReads(end, HUNG_OPERATION_TIMEOUT);
         killedHosts.forEach(jobs::discard);
         Jobs applications = jobs.take();
         List<String> refusals = refusals(applications, before, leader);
@@ -178,7 +206,7 @@ final class Observer implements AutoCloseable {
                 slowOperations,
                 missing,
                 locks.takeViolations(),
-                counterReads,
+                mixedReport.counterReads(),
                 modelReport,
                 damagedChunks,
                 applications,
@@ -187,7 +215,7 @@ final class Observer implements AutoCloseable {
                 takeObservedMasters());
         workload.discardBefore(end);
         locks.discardBefore(end);
-        counters.ledger().discardBefore(end);
+        mixed = startMixedJobs();
         return observation;
     }
 
@@ -310,9 +338,14 @@ final class Observer implements AutoCloseable {
         return observed;
     }
 
-    /** Returns the counts of appended lines that were verified since the previous call. */
+    /** Returns the counts of appended lines that were verified. Call this once after each {@link #observe}. */
     AppendCounts takeAppendCounts() {
-        return workload.takeAppendCounts();
+        return workload.takeAppendCounts().plus(mixedLines);
+    }
+
+    /** Returns {@link MixedJobs.Report#toJson} for the last observed round. */
+    Map<String, Object> mixedCounts() {
+        return mixedCounts;
     }
 
     /** Flushes the operation history to its file. */
@@ -327,7 +360,7 @@ final class Observer implements AutoCloseable {
         }
         models.close();
         locks.close();
-        counters.close();
+        mixed.close();
         workload.close();
         monitor.close();
         history.close();

@@ -62,7 +62,7 @@ enum Permitted {
             DESIGN,
             "an append to a shared log fails with EIO on a mount that has missed a takeover",
             fault -> fault.replication() != Replication.PLAIN
-                    && fault.kind().cutsClient()
+                    && (fault.kind().cutsClient() || fault.kind().isolatesLeader())
                     && OutageBounds.mayCauseTakeover(fault)),
     INTERRUPTED_SNAPSHOT(
             MOOSEFS,

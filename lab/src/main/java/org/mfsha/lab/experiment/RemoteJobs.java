@@ -24,7 +24,6 @@ final class RemoteJobs {
     /** The name of the jobs, after their kind. */
     static final String NAME = "remote";
 
-    private static final String LOCATION = " on " + HOST;
     private static final Duration TIMEOUT = Duration.ofMillis(OutageBounds.HUNG_OPERATION_MILLIS);
     private static final int BUSY_LINES = 10;
     private static final int QUIET_LINES = 2;
@@ -50,18 +49,19 @@ final class RemoteJobs {
         boolean busy = number % 2 == 1;
         lines = busy ? BUSY_LINES : QUIET_LINES;
         workload = Workload.remote(
-                lab, mounts, NAME + "." + number, busy, done -> observer.accept(locate(done)), observer);
+                lab, mounts, NAME + "." + number, busy, done -> observer.accept(locate(done, HOST)), observer);
         workload.awaitAppends(lines, TIMEOUT);
     }
 
-    private static Completion locate(Completion done) {
+    /** Adds the host to the message of an operation, for {@link #isOvertakenAppend}. */
+    static Completion locate(Completion done, String host) {
         return new Completion(
-                done.operation(), done.startNanos(), done.endNanos(), done.outcome(), done.detail() + LOCATION);
+                done.operation(), done.startNanos(), done.endNanos(), done.outcome(), done.detail() + " on " + host);
     }
 
-    /** Returns whether an error is an EIO of the cut-off mount, in a log to which the connected mount appends too. */
-    static boolean isOvertakenAppend(String error) {
-        return error.endsWith(LOCATION)
+    /** Returns whether an error is an EIO on this host, in a log to which other hosts append too. */
+    static boolean isOvertakenAppend(String error, String host) {
+        return error.endsWith(" on " + host)
                 && error.contains("-shared")
                 && ErrnoNames.in(error).equals(Optional.of("EIO"));
     }

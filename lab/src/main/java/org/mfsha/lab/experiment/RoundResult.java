@@ -110,6 +110,12 @@ final class RoundResult {
         return this;
     }
 
+    /** Adds several metrics. */
+    RoundResult with(Map<String, Object> more) {
+        metrics.putAll(more);
+        return this;
+    }
+
     /** Adds the counts of appended lines. */
     RoundResult with(AppendCounts lines) {
         metrics.putAll(lines.toJson());

@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
@@ -25,6 +26,7 @@ import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.Completion;
 import org.mfsha.lab.load.LoadStats;
+import org.mfsha.lab.load.MixedJobs;
 import org.mfsha.lab.load.ModelWorkload;
 import org.mfsha.lab.load.ModelWorkload.Report;
 import org.mfsha.lab.system.Commands;
@@ -33,8 +35,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Implements {@code make soak}: causes many takeovers in one trio while a {@link ModelWorkload} runs, and checks that
- * the {@link AgentResources} do not grow. No fault restarts an agent, because that would hide a leak. Each result is
+ * Implements {@code make soak}: causes many takeovers in one trio while a {@link ModelWorkload} and the
+ * {@link MixedJobs} run, and checks that the {@link AgentResources} do not grow.
+ * No fault restarts an agent, because that would hide a leak. Each result is
  * stored at once, so an interrupted run keeps its data.
  */
 @Command(
@@ -103,10 +106,19 @@ public final class Soak extends Experiment {
                 new ModelWorkload(lab, List.of("client1", "client2"), "clients", FILES, random.nextLong(), jobs)) {
             for (int number = 1; number <= takeovers; number++) {
                 Event event = Event.values()[number % Event.values().length];
-                clients.awaitWork(WORK, TIMEOUT);
-                causeTakeover(lab, fault(event, random));
-                clients.awaitWork(WORK, TIMEOUT);
-                results.add(result(event, clients.verify(TIMEOUT), jobs.take(), lab.incidents()));
+                String leader = Topology.awaitSteadyState(lab, TIMEOUT).leader();
+                Consumer<Completion> guest = done -> {
+                    String message = RemoteJobs.locate(done, leader).message();
+                    if (event != Event.CUT || !RemoteJobs.isOvertakenAppend(message, leader)) {
+                        jobs.accept(done);
+                    }
+                };
+                try (var mixed = new MixedRound(lab, leader, number, random.nextLong(), jobs, guest)) {
+                    clients.awaitWork(WORK, TIMEOUT);
+                    causeTakeover(lab, fault(event, random));
+                    clients.awaitWork(WORK, TIMEOUT);
+                    results.add(result(event, mixed.verify(), clients.verify(TIMEOUT), jobs.take(), lab.incidents()));
+                }
                 log.takeover(number, event.name(), results.getLast());
                 print("%d/%d  %s: %s", number, takeovers, event, Report.summarize(results.getLast()::number));
                 results.getLast().violations().forEach(violation -> print("        %s", violation));
@@ -148,15 +160,18 @@ public final class Soak extends Experiment {
         fault.revert().apply(topology);
     }
 
-    private static RoundResult result(Event event, Report report, JobRecorder.Jobs jobs, List<String> incidents) {
-        List<Violation> violations = new ArrayList<>();
+    private static RoundResult result(
+            Event event, MixedJobs.Report mixed, Report models, JobRecorder.Jobs jobs, List<String> incidents) {
+        Report report = models.plus(mixed.models());
+        List<Violation> violations = new ArrayList<>(MixedRound.violations(mixed));
         report.violations().forEach(wrong -> violations.add(new Violation(Rule.RESULTS_MATCH_MODEL, wrong.toString())));
         for (Completion error : jobs.withoutInterruptedSnapshots().errors()) {
             violations.add(new Violation(Rule.NO_ERRORS, error.toString()));
         }
         incidents.forEach(incident -> violations.add(new Violation(Rule.NO_INCIDENTS, incident)));
         var none = LoadStats.NONE;
-        return new RoundResult(List.of(event.name()), event.name(), none, none, none, List.of(), violations)
+        var result = new RoundResult(List.of(event.name()), event.name(), none, none, none, List.of(), violations);
+        return MixedRound.withCounts(result, mixed)
                 .with(report)
                 .with("errors", jobs.errors().size())
                 .with("worst_operation_ms", jobs.slowestMillis(""));

@@ -114,7 +114,7 @@ public final class WrongReads extends Experiment {
     @Option(
             names = "--outage",
             defaultValue = "20",
-            description = "least seconds for which a host is lost or cut off (default: ${DEFAULT-VALUE})")
+            description = "least seconds of a host loss, a cut or NOTHING (default: ${DEFAULT-VALUE})")
     private int outageSeconds;
 
     @Option(
@@ -242,7 +242,7 @@ public final class WrongReads extends Experiment {
                 Fault.kill(victim, ProcessSelector.MFSMASTER).and(Fault.delay(PLAIN_RESTART_DELAY.toMillis()));
             case CUT -> NetworkFaults.cut(victim).and(plain ? Fault.switchover().and(outage) : outage);
             case HOST_LOST -> Fault.powerLoss(victim).and(outage);
-            case NOTHING -> Fault.delay(0);
+            case NOTHING -> outage;
         };
         if (!plain) {
             lab.awaitSynchronous(TIMEOUT);
@@ -266,7 +266,7 @@ public final class WrongReads extends Experiment {
         mixed.map(MixedRound::violations).ifPresent(violations::addAll);
         var none = LoadStats.NONE;
         var result = new RoundResult(List.of(event.name()), event.name(), none, none, none, List.of(), violations);
-        mixed.map(MixedRound::counts).ifPresent(counts -> counts.forEach(result::with));
+        mixed.ifPresent(counts -> MixedRound.withCounts(result, counts));
         return result.with(report)
                 .with("errors", jobs.errors().size())
                 .with("io_errors", jobs.failures())

@@ -140,13 +140,13 @@ final class AppendLoad extends Load {
     }
 
     /** Opens each log once on a further mount, and returns a load that appends to the first log there. */
-    Load addGuest(Path mount, Consumer<Completion> observer) throws IOException {
+    Load addGuest(Path mount, Duration pause, Consumer<Completion> observer) throws IOException {
         openEachLog(mount);
         Load guest = new Load(mount, barrier(), observer) {};
         Log log = logs.getFirst();
         var writer = new Writer(log, log.writers.size(), guest.runner());
         log.writers.add(writer);
-        guest.startWorker(log.name + "-" + writer.number, INTERVAL.plus(MIXED_DELAY), writer::iterate, writer::finish);
+        guest.startWorker(log.name + "-" + writer.number, pause, writer::iterate, writer::finish);
         return guest;
     }
 

@@ -1,8 +1,8 @@
 package org.mfsha.lab.load;
 
 /**
- * Describes a result of a {@link ModelWorkload} that differs from its model. Any change since the previous verification
- * may be the cause, so the two times of the anomaly span that interval.
+ * Describes a result of a {@link ModelWorkload} or of {@link MixedJobs} that differs from its model. Any change since
+ * the previous verification may be the cause, so the two times of the anomaly span that interval.
  */
 public record Finding(Kind kind, Anomaly anomaly) {
     /** The kinds of findings. Those that plain MooseFS has too are only counted (docs/internals/lab.md). */
@@ -11,6 +11,8 @@ public record Finding(Kind kind, Anomaly anomaly) {
         WRONG_READS(true),
         /** SQLite found its database damaged, or returned other rows than those of the acknowledged transactions. */
         WRONG_DATABASES(true),
+        /** The same for a database that two mounts share, on any mount. One stale read under its locks suffices. */
+        WRONG_SHARED_DATABASES(true),
         /** A new mount showed a wrong file, snapshot or database. */
         WRONG_STORED_FILES(true),
         /** The lock on a shared file was refused, although its last holder had released it. */

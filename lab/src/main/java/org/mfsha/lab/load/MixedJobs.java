@@ -24,8 +24,16 @@ public final class MixedJobs implements AutoCloseable {
     /** The prefix of the directory of the counters. */
     public static final String COUNTER = "counter-";
 
-    /** With these numbers, the jobs cannot occupy all ten threads of a mount. */
-    private static final int COUNTERS = 2;
+    /** The prefix of the directory of the database. */
+    public static final String DATABASE = "database-";
+
+    private static final int SHARING_MOUNTS = 2;
+
+    /**
+     * A mount has a counter in its cache only if it was the last to write it, so more mounts need more counters. The
+     * waiting locks must not occupy all ten threads of a mount.
+     */
+    private static final int COUNTERS_PER_OTHER_MOUNT = 2;
 
     private static final int IMAGES = 2;
     private static final Duration MAX_COUNTER_PAUSE = Duration.ofMillis(400);
@@ -84,19 +92,21 @@ public final class MixedJobs implements AutoCloseable {
     /**
      * Starts the jobs. Each gets a new directory, whose name ends with the given one.
      *
-     * @param mounts two or more mount points, by host. They must survive the fault
+     * @param mounts two to four mount points by host, which must survive the fault. The first two run all jobs, and
+     *     the others only the counters
      * @param observer receives the operations as they complete, from several threads
      */
     public MixedJobs(Lab lab, SequencedMap<String, Path> mounts, String name, long seed, Consumer<Completion> observer)
             throws IOException, InterruptedException {
         this.lab = lab;
-        List<Path> paths = List.copyOf(mounts.values());
+        List<Path> paths = List.copyOf(mounts.values()).subList(0, SHARING_MOUNTS);
         var tools = new ClientTools(lab.host(mounts.firstEntry().getKey()));
         MixedGoals.createImageDirectory(lab, paths.getFirst().resolve("images-" + name));
         images = new ImageLoad(tools, paths, "images-" + name, IMAGES, seed, barrier, observer);
         logs = new AppendLoad(paths, "logs-" + name, barrier, observer);
-        database = new SharedDatabaseLoad(paths, "database-" + name, findings, barrier, observer);
-        counters = new CounterLoad(mounts, COUNTER + name, COUNTERS, MAX_COUNTER_PAUSE, barrier, observer);
+        database = new SharedDatabaseLoad(tools, paths, DATABASE + name, findings, barrier, observer);
+        int count = COUNTERS_PER_OTHER_MOUNT * (mounts.size() - 1);
+        counters = new CounterLoad(mounts, COUNTER + name, count, MAX_COUNTER_PAUSE, barrier, observer);
         rewrites = new RewriteLoad(paths, "rewrites-" + name, findings, barrier, observer);
     }
 
@@ -104,10 +114,11 @@ public final class MixedJobs implements AutoCloseable {
      * Adds a mount that may die or be cut off. It appends to the shared log, and opens each private log once, as a
      * backup does. It never opens the files of the other jobs.
      *
+     * @param pause between two appends. If the mount dies during an append, the log can stay locked for two minutes
      * @param observer receives the operations of this mount
      */
-    public void addGuest(Path mount, Consumer<Completion> observer) throws IOException {
-        guests.add(logs.addGuest(mount, observer));
+    public void addGuest(Path mount, Duration pause, Consumer<Completion> observer) throws IOException {
+        guests.add(logs.addGuest(mount, pause, observer));
     }
 
     private List<Load> loads() {
@@ -125,10 +136,15 @@ public final class MixedJobs implements AutoCloseable {
      * @param timeout applies to each job
      */
     public void awaitWork(Duration work, Duration timeout) throws IOException, InterruptedException, TimeoutException {
-        long endNanos = System.nanoTime() + work.toNanos();
+        awaitWorkSince(System.nanoTime() + work.toNanos(), timeout);
+    }
+
+    /** Like {@link #awaitWork}, for steps that begin after a {@link System#nanoTime()}. */
+    public void awaitWorkSince(long nanos, Duration timeout)
+            throws IOException, InterruptedException, TimeoutException {
         for (List<Load> group : List.of(loads(), guests)) {
             for (Load load : group) {
-                load.awaitIterations(endNanos, timeout);
+                load.awaitIterations(nanos, timeout);
             }
         }
     }

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.mfsha.lab.ClientTools;
 import org.mfsha.lab.load.FileOperation.Kind;
 
 /**
@@ -34,14 +35,25 @@ final class SharedDatabaseLoad extends Load {
     private final AtomicLong lastRow = new AtomicLong();
     private final Set<Long> committed = ConcurrentHashMap.newKeySet();
 
-    /** Creates the database in a new directory, and starts one thread for each mount. */
+    /**
+     * Creates the database in a new directory, and starts one thread for each mount.
+     *
+     * @param mounts the first must be on the host of the tools
+     */
     SharedDatabaseLoad(
-            List<Path> mounts, String directory, Findings findings, LoadBarrier barrier, Consumer<Completion> observer)
+            ClientTools tools,
+            List<Path> mounts,
+            String directory,
+            Findings findings,
+            LoadBarrier barrier,
+            Consumer<Completion> observer)
             throws IOException {
         super(mounts.getFirst(), barrier, observer);
         this.path = directory + "/shared.db";
         this.findings = findings;
         Files.createDirectory(runner().resolve(directory));
+        // The trash would keep the journal of each transaction.
+        tools.run("mfssettrashtime", "0", runner().resolve(directory).toString());
         try (var shell = new SqliteShell(runner().resolve(path))) {
             var _ = shell.execute("CREATE TABLE entry (number INTEGER UNIQUE, text TEXT);");
         }
@@ -62,7 +74,7 @@ final class SharedDatabaseLoad extends Load {
         findings.countComparison();
         if (lost > 0 || isMalformed) {
             findings.add(
-                    Finding.Kind.WRONG_STORED_FILES,
+                    Finding.Kind.WRONG_SHARED_DATABASES,
                     FileOperation.on(Kind.READ, path),
                     lost + " of " + committed.size() + " committed rows are missing; the integrity check returned "
                             + integrity.stream().limit(3).toList());
@@ -105,7 +117,7 @@ final class SharedDatabaseLoad extends Load {
             if (!hasReported && (!isCommitted || Long.parseLong(reply.getFirst()) < earlier)) {
                 hasReported = true;
                 findings.add(
-                        Finding.Kind.WRONG_DATABASES,
+                        Finding.Kind.WRONG_SHARED_DATABASES,
                         FileOperation.on(Kind.READ, path),
                         "after " + earlier + " committed rows, the count of the rows returned " + reply);
             }

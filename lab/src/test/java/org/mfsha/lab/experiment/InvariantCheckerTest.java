@@ -317,6 +317,29 @@ class InvariantCheckerTest {
     }
 
     @Test
+    void permitsErrorOfSharedDatabaseOnlyIfItsJournalMayBeLost() {
+        scenario.failedPath = "database-mixed.1/shared.db";
+        scenario.errors = List.of("sqlite3: Runtime error near line 3: disk I/O error (10)");
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+        assertThat(violations(FaultKind.MASTER_KILLED)).containsExactly(Rule.NO_ERRORS);
+
+        scenario.replication = Replication.ON;
+        assertThat(violations(FaultKind.HOST_LOST)).contains(Rule.NO_ERRORS);
+    }
+
+    @Test
+    void permitsFailedAppendToSharedLogOnlyOnTheIsolatedHost() {
+        scenario.takeovers = List.of(takeover(true));
+        scenario.failedPath = "logs-mixed.1/all-shared.0";
+        scenario.errors = List.of("Input/output error on m1");
+        assertThat(violations(FaultKind.LINK_CUT)).isEmpty();
+        assertThat(violations(FaultKind.MASTER_KILLED)).containsExactly(Rule.NO_ERRORS);
+
+        scenario.errors = List.of("Input/output error on m2");
+        assertThat(violations(FaultKind.LINK_CUT)).containsExactly(Rule.NO_ERRORS);
+    }
+
+    @Test
     void rejectsLockGrantedTwiceUnlessFirstGrantWasPermittedLoss() {
         scenario.lockViolations = List.of(lost(FAULT_START - 10 * MILLI));
         assertThat(violations(FaultKind.MASTER_KILLED)).containsExactly(Rule.LOCKS_ARE_EXCLUSIVE);
@@ -639,10 +662,11 @@ class InvariantCheckerTest {
         assertThat(violations(FaultKind.ADDRESS_STOLEN)).containsExactly(Rule.RESULTS_MATCH_MODEL);
     }
 
-    @Test
-    void permitsLastingReadOfSharedFileOnlyIfMountMayHaveMissedTheRecovery() {
+    @ParameterizedTest
+    @ValueSource(strings = {"LASTING_SHARED_READS", "WRONG_SHARED_DATABASES"})
+    void permitsWrongResultOfSharedFileOnlyIfMountMayHaveMissedTheRecovery(Finding.Kind kind) {
         scenario.takeovers = List.of(takeover(true));
-        scenario.findings = List.of(finding(Finding.Kind.LASTING_SHARED_READS));
+        scenario.findings = List.of(finding(kind));
 
         assertThat(violations(FaultKind.SWITCHOVER)).containsExactly(Rule.RESULTS_MATCH_MODEL);
         assertThat(violations(FaultKind.ADDRESS_STOLEN)).isEmpty();
@@ -721,6 +745,7 @@ class InvariantCheckerTest {
         private long dataStallNanos = 1;
         private List<SlowOperation> slowOperations = List.of();
         private List<String> errors = List.of();
+        private String failedPath = "f";
         private List<Completion> falseErrors = List.of();
         private List<String> refusals = List.of();
         private List<String> damagedChunks = List.of();
@@ -741,7 +766,11 @@ class InvariantCheckerTest {
 
         Completion failure(String error) {
             return new Completion(
-                    FileOperation.on(failedOperation, "f"), FAULT_START, FAULT_END, Completion.Outcome.FAILED, error);
+                    FileOperation.on(failedOperation, failedPath),
+                    FAULT_START,
+                    FAULT_END,
+                    Completion.Outcome.FAILED,
+                    error);
         }
 
         Observation observe(FaultKind kind) {
