@@ -100,7 +100,7 @@
   vars:
     mfsha_inherited: "{{ (mfsha_source.settings | combine(mfsha_source.wanted))[item] | default('') }}"
   ansible.builtin.assert:
-    that: mfsha_inherited in ['', mfsha_fixed_settings[item] | default('*')] or mfsha_node.wanted[item] | default('') != ''
+    that: mfsha_inherited in ['', 'cluster', mfsha_fixed_settings[item] | default('*')] or mfsha_node.wanted[item] | default('') != ''
     fail_msg: >-
       {{ inventory_hostname }} would inherit {{ item }} = {{ mfsha_inherited }} from {{ mfsha_source.host }}.
       Set {{ item }} in mfsha_settings for {{ inventory_hostname }} too.

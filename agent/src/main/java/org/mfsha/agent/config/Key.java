@@ -8,7 +8,7 @@ import static org.mfsha.agent.config.Key.Scope.HOST;
 import static org.mfsha.agent.config.Key.Scope.MASTERS;
 import static org.mfsha.agent.config.Key.Scope.NODE;
 import static org.mfsha.agent.config.ValueType.ELECTION_MODE;
-import static org.mfsha.agent.config.ValueType.LISTEN_ADDRESS;
+import static org.mfsha.agent.config.ValueType.LISTEN_ADDRESSES;
 import static org.mfsha.agent.config.ValueType.PATH;
 import static org.mfsha.agent.config.ValueType.REPLICATION_MODE;
 import static org.mfsha.agent.config.ValueType.SEVERITY;
@@ -19,7 +19,6 @@ import static org.mfsha.agent.config.ValueType.number;
 import static org.mfsha.agent.config.ValueType.size;
 
 import java.lang.System.Logger.Level;
-import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -52,7 +51,8 @@ public final class Key<T> {
             new Key<>("FAILBACK_SECONDS", number(0, 604_800), "0", MASTERS, RELOAD);
     static final Key<Long> AGENT_PORT = new Key<>("AGENT_PORT", number(1, 65_535), "9430", NODE, RESTART_ALL);
     public static final Key<Long> HTTP_PORT = new Key<>("HTTP_PORT", number(0, 65_535), "9431", NODE, RESTART);
-    public static final Key<InetAddress> HTTP_LISTEN = new Key<>("HTTP_LISTEN", LISTEN_ADDRESS, "*", NODE, RESTART);
+    public static final Key<ListenAddresses> HTTP_LISTEN =
+            new Key<>("HTTP_LISTEN", LISTEN_ADDRESSES, ListenAddresses.CLUSTER, NODE, RESTART);
     static final Key<String> VIRTUAL_IP = new Key<>("VIRTUAL_IP", TEXT, "", NODE, RESTART);
     static final Key<String> INTERFACE = new Key<>("INTERFACE", TEXT, "", HOST, RESTART);
 

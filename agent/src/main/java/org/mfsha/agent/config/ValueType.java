@@ -35,11 +35,7 @@ record ValueType<T>(String range, Function<Input, Optional<T>> parser) {
     static final ValueType<Path> PATH =
             simple(ValueType::absolutePath, "is not an absolute path", "use a path that starts with /");
 
-    static final ValueType<InetAddress> LISTEN_ADDRESS = simple(
-            text -> Addresses.parseLiteral(text.equals("*") ? "0.0.0.0" : text),
-            "is not a valid IP address",
-            "use * for all IPv4 addresses of this host, :: for all IPv4 and IPv6 addresses,"
-                    + " or a single address such as 127.0.0.1");
+    static final ValueType<ListenAddresses> LISTEN_ADDRESSES = new ValueType<>("", ValueType::listenAddresses);
 
     static final ValueType<List<Subnet>> SUBNETS = new ValueType<>("", input -> Optional.of(subnets(input)));
 
@@ -121,6 +117,24 @@ record ValueType<T>(String range, Function<Input, Optional<T>> parser) {
 
     private static <T> ValueType<T> simple(Function<String, Optional<T>> parser, String problem, String remedy) {
         return new ValueType<>("", input -> parser.apply(input.text()).or(() -> input.reject(problem, remedy)));
+    }
+
+    private static Optional<ListenAddresses> listenAddresses(Input input) {
+        String remedy = "use " + ListenAddresses.CLUSTER + " and any further addresses, separated by commas; or only *"
+                + " for all IPv4 addresses, or only :: for all IPv4 and IPv6 addresses";
+        List<String> items = input.items().toList();
+        List<Optional<InetAddress>> explicit = items.stream()
+                .filter(item -> !item.equals(ListenAddresses.CLUSTER))
+                .map(item -> Addresses.parseLiteral(item.equals("*") ? "0.0.0.0" : item))
+                .toList();
+        if (items.isEmpty() || explicit.contains(Optional.<InetAddress>empty())) {
+            return input.reject("is not a list of IP addresses", remedy);
+        }
+        List<InetAddress> addresses =
+                explicit.stream().flatMap(Optional::stream).toList();
+        return items.size() > 1 && addresses.stream().anyMatch(InetAddress::isAnyLocalAddress)
+                ? input.reject("combines a wildcard with other items", remedy)
+                : Optional.of(new ListenAddresses(items.contains(ListenAddresses.CLUSTER), addresses));
     }
 
     private static List<Subnet> subnets(Input input) {

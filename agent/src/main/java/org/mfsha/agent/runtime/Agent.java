@@ -171,6 +171,10 @@ public final class Agent implements AutoCloseable {
                         current,
                         members.cluster().self().kind(),
                         replica.filter(ReplicaController::isLoaded).isPresent()));
+        this.status = new StatusCollector(cluster.state(), cluster.problems(), node, pauses);
+        this.web = new WebServer(
+                members.config(),
+                new MetricsCollector(status, view, peers, cluster.history(), network, node, disk)::collect);
         var takeoverTimer = new TakeoverTimer(Duration.ofMillis(config.value(Key.DETECTION_MILLIS)));
         ElectionStateMachine voter = VoterTable.isBlankVoter(members.cluster(), voterState)
                 ? new BlankVoterFilter(
@@ -200,18 +204,15 @@ public final class Agent implements AutoCloseable {
                     view.countProtection(members.config().synchronous());
                     node.observe(latest);
                     systemd.observe(latest);
+                    web.observe(latest);
                     inSyncWriter.observe(latest);
                 },
                 failed::countDown);
 
         this.heartbeats = new HeartbeatSender(cluster.state(), network, node, pauses, dispatcher.voters());
-        this.status = new StatusCollector(cluster.state(), cluster.problems(), node, pauses);
         this.operations = new AgentOperations(config, cluster, node, status, readiness.settings());
         operations.addRouted(pauses, peerFilter, dispatcher.nonMembers(), dispatcher.voters(), incarnations);
         this.localMounts = operations.addMountOperations(connections);
-        this.web = new WebServer(
-                members.config(),
-                new MetricsCollector(status, view, peers, cluster.history(), network, node, disk)::collect);
         members.setListener(this::membersChanged);
         registerProblemSources(cluster.problems(), pauses);
     }

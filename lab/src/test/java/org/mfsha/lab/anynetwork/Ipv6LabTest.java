@@ -92,10 +92,10 @@ class Ipv6LabTest extends SharedClusterTests {
     }
 
     @Test
-    void acceptsHttpOverIpv6OnlyIfConfigured() throws Exception {
+    void acceptsHttpAtLoopbackOverBothIpVersions() throws Exception {
         assertThat(acceptsHttpConnection("w1", "::1")).isTrue();
         assertThat(acceptsHttpConnection(leader, "127.0.0.1")).isTrue();
-        assertThat(acceptsHttpConnection(leader, "::1")).isFalse();
+        assertThat(acceptsHttpConnection(leader, "::1")).isTrue();
     }
 
     private boolean acceptsHttpConnection(String host, String address) throws Exception {

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.config.ChunkserverAddresses;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.VirtualIpConfig;
@@ -89,6 +90,7 @@ public record MovingAddressCheck(List<Setting> settings, List<Listeners.Bound> s
                 Listeners.boundTo(virtualIps).stream()
                         .filter(socket ->
                                 !masterPorts.contains(socket.listener().port()))
+                        .filter(socket -> socket.listener().port() != config.value(Key.HTTP_PORT))
                         .filter(socket -> beforeFirstLeader || isChunkserver(socket))
                         .toList(),
                 beforeFirstLeader && Host.local().hasAddress(virtualIps.getFirst()) ? registered(config) : List.of());

@@ -4,14 +4,10 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.StandardProtocolFamily;
-import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -33,12 +29,14 @@ import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
+import org.mfsha.agent.config.ListenAddresses;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.transport.ConnectionQuota;
 import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
+import org.mfsha.core.election.Coordinator;
 
 /**
  * Serves HTTP on threads with normal scheduling priority, one request per connection. Thread-safe.
@@ -49,7 +47,7 @@ import org.mfsha.agent.workers.Workers;
  */
 public final class WebServer implements AutoCloseable {
     private static final Logger LOG = System.getLogger(WebServer.class.getName());
-    private static final int BACKLOG = 64;
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     /** These threads answer the health checks while the host refuses new threads. */
     private static final int PERMANENT_THREADS = 2;
@@ -68,7 +66,7 @@ public final class WebServer implements AutoCloseable {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
 
-    private final InetAddress listenAddress;
+    private final ListenAddresses listen;
     private final int port;
     private final Supplier<Snapshot> source;
     private final StatusHistory statusHistory = new StatusHistory();
@@ -86,7 +84,10 @@ public final class WebServer implements AutoCloseable {
 
     private volatile Routes routes;
     private volatile ClusterConfig cluster;
-    private volatile Optional<ServerSocket> listening = Optional.empty();
+    private volatile List<InetAddress> implied;
+    private volatile Optional<HttpListeners> listeners = Optional.empty();
+    private volatile boolean listening;
+    private volatile Optional<Coordinator.LeaderStage> stage = Optional.empty();
     private volatile List<Problem> problems = List.of();
 
     /**
@@ -95,18 +96,28 @@ public final class WebServer implements AutoCloseable {
      * @param source collects a snapshot; called from a single thread, at most a few times per second
      */
     public WebServer(Config config, Supplier<Snapshot> source) {
-        this.listenAddress = config.value(Key.HTTP_LISTEN);
+        this.listen = config.value(Key.HTTP_LISTEN);
         this.port = config.value(Key.HTTP_PORT).intValue();
         this.source = source;
         this.snapshots = new SnapshotCache(source::get, collector, System::nanoTime, SNAPSHOT_TIMEOUT)::get;
         this.routes = routes(config);
         this.cluster = config.cluster();
+        this.implied = listen.implied(config);
     }
 
-    /** Updates the allowed origins, agent URLs and connection quotas after a membership change. */
+    /** Updates the addresses, allowed origins, agent URLs and connection quotas after a membership change. */
     public void reconfigure(Config changed) {
         routes = routes(changed);
         cluster = changed.cluster();
+        implied = listen.implied(changed);
+    }
+
+    /** Makes a new leader listen at the virtual IP without a delay. Called by one thread, and never blocks. */
+    public void observe(Coordinator.View view) {
+        if (!view.leading().equals(stage)) {
+            stage = view.leading();
+            listeners.ifPresent(HttpListeners::wake);
+        }
     }
 
     private boolean isNode(InetAddress address) {
@@ -154,9 +165,9 @@ public final class WebServer implements AutoCloseable {
         return problems;
     }
 
-    /** Returns the listening address, or empty if the server is not listening. */
-    Optional<InetSocketAddress> address() {
-        return listening.map(server -> (InetSocketAddress) server.getLocalSocketAddress());
+    /** Returns whether the server listens at any address. */
+    boolean isListening() {
+        return listening;
     }
 
     private void recordHistory() {
@@ -170,48 +181,58 @@ public final class WebServer implements AutoCloseable {
 
     /** Runs the accept thread. The worker threads are created from this thread and inherit its scheduling priority. */
     private void listen() {
-        var address = new InetSocketAddress(listenAddress, port);
         try {
             do {
                 try {
-                    listen(address);
+                    accept();
                 } catch (IOException e) {
-                    problems = List.of(ProblemId.HTTP_UNAVAILABLE.local(
-                            "the HTTP server could not listen on "
-                                    + host(listenAddress) + ":" + port + " ("
-                                    + e.getMessage()
-                                    + ")",
-                            "free the port, or change HTTP_LISTEN or HTTP_PORT and restart the agent"));
+                    problems = unavailable("accept connections on port " + port + " (" + e.getMessage() + ")");
                 }
-            } while (!closed.await(1, TimeUnit.SECONDS));
+            } while (!closed.await(RETRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void listen(InetSocketAddress address) throws IOException {
-        try (ServerSocket server = bind(address);
-                var workers = new ThreadPoolExecutor(
+    private void accept() throws IOException {
+        try (var workers = new ThreadPoolExecutor(
                         PERMANENT_THREADS,
                         Integer.MAX_VALUE, // One thread per connection.
                         THREAD_KEEP_ALIVE_SECONDS,
                         TimeUnit.SECONDS,
                         new SynchronousQueue<>(),
-                        Workers.factory("http", Workers.Priority.INHERITED))) {
-            problems = List.of();
+                        Workers.factory("http", Workers.Priority.INHERITED));
+                var sockets = new HttpListeners(port)) {
             workers.prestartAllCoreThreads();
-            listening = Optional.of(server);
+            listeners = Optional.of(sockets);
             while (closed.getCount() > 0) {
-                Socket socket = server.accept();
-                if (admit(socket)) {
-                    dispatch(socket, workers);
-                } else {
-                    socket.close();
+                bind(sockets);
+                for (Socket socket : sockets.accept(RETRY_INTERVAL)) {
+                    if (admit(socket)) {
+                        dispatch(socket, workers);
+                    } else {
+                        socket.close();
+                    }
                 }
             }
         } finally {
-            listening = Optional.empty();
+            listeners = Optional.empty();
+            listening = false;
         }
+    }
+
+    private void bind(HttpListeners sockets) throws IOException {
+        String errors = sockets.update(listen.explicit(), implied).entrySet().stream()
+                .map(error -> host(error.getKey()) + ":" + port + " (" + error.getValue() + ")")
+                .collect(Collectors.joining(", "));
+        problems = errors.isEmpty() ? List.of() : unavailable("listen on " + errors);
+        listening = sockets.isListening();
+    }
+
+    private static List<Problem> unavailable(String action) {
+        return List.of(ProblemId.HTTP_UNAVAILABLE.local(
+                "the HTTP server could not " + action,
+                "free the port, or change HTTP_LISTEN or HTTP_PORT and restart the agent"));
     }
 
     /** Closes the connection if all threads are busy, and the host refuses a further one. */
@@ -295,40 +316,11 @@ public final class WebServer implements AutoCloseable {
                 TimeUnit.MILLISECONDS);
     }
 
-    /**
-     * Binds a socket of the same family as the address. On an IPv6 socket, Java would treat 0.0.0.0 as including all
-     * IPv6 addresses, which are often public.
-     */
-    private static ServerSocket bind(InetSocketAddress address) throws IOException {
-        ServerSocketChannel channel;
-        try {
-            channel = ServerSocketChannel.open(
-                    address.getAddress() instanceof Inet4Address
-                            ? StandardProtocolFamily.INET
-                            : StandardProtocolFamily.INET6);
-        } catch (UnsupportedOperationException e) {
-            throw new IOException("IPv6 is not available on this host", e);
-        }
-        try {
-            return channel.bind(address, BACKLOG).socket();
-        } catch (IOException e) {
-            channel.close();
-            throw e;
-        }
-    }
-
     /** Stops the server. */
     @Override
     public void close() {
         closed.countDown();
-        try {
-            Optional<ServerSocket> server = listening;
-            if (server.isPresent()) {
-                server.get().close();
-            }
-        } catch (IOException e) {
-            LOG.log(Level.WARNING, "could not close the HTTP listener: {0}", e.getMessage());
-        }
+        listeners.ifPresent(HttpListeners::wake);
         timeouts.shutdown();
         collector.shutdownNow();
     }

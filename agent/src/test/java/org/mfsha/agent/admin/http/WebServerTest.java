@@ -1,8 +1,10 @@
 package org.mfsha.agent.admin.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,7 +22,9 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.TestConfig;
+import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.transport.Await;
 import org.mfsha.agent.transport.Loopback;
 
@@ -62,7 +66,7 @@ final class WebServerTest {
     @Test
     void healthCheckReturnsSameStatusForGetHeadAndOptions() throws Exception {
         WebServer started = start(PORT);
-        Await.until("the server to listen", () -> started.address().isPresent());
+        Await.until("the server to listen", started::isListening);
 
         for (String method : new String[] {"GET", "HEAD", "OPTIONS"}) {
             assertThat(send(method, "/leader").statusCode()).as(method).isEqualTo(200);
@@ -81,7 +85,7 @@ final class WebServerTest {
     @Test
     void closesStalledConnectionsAndServesNewClients() throws Exception {
         WebServer started = start(PORT);
-        Await.until("the server to listen", () -> started.address().isPresent());
+        Await.until("the server to listen", started::isListening);
         List<Socket> stalled = new ArrayList<>();
         try {
             for (String prefix : new String[] {"", "GET / HTTP/1.1\r\nHost: m1\r\nX: ", "\u0016\u0003\u0001\r\n\r\n"}) {
@@ -102,7 +106,7 @@ final class WebServerTest {
     @Test
     void clientThatDoesNotReadResponsesCannotStarveOthers() throws Exception {
         WebServer started = start(PORT);
-        Await.until("the server to listen", () -> started.address().isPresent());
+        Await.until("the server to listen", started::isListening);
         byte[] requests = "GET / HTTP/1.1\r\nHost: m1\r\n\r\n".repeat(400).getBytes(StandardCharsets.US_ASCII);
         List<Socket> nonReading = new ArrayList<>();
         try {
@@ -129,7 +133,7 @@ final class WebServerTest {
     @Test
     void answersImmediatelyWhileOtherPeersHoldManyIdleConnections() throws Exception {
         WebServer started = start(PORT);
-        Await.until("the server to listen", () -> started.address().isPresent());
+        Await.until("the server to listen", started::isListening);
         List<Socket> idle = new ArrayList<>();
         try {
             for (int i = 0; i < 200; i++) {
@@ -166,9 +170,38 @@ final class WebServerTest {
             Await.until("a problem", () -> !started.problems().isEmpty());
             assertThat(started.problems()).singleElement().asString().contains(":" + PORT, "HTTP_PORT");
         }
-        Await.until("the server to listen", () -> started.address().isPresent());
+        Await.until("the server to listen", started::isListening);
         assertThat(started.problems()).isEmpty();
         assertThat(send("GET", "/healthz").statusCode()).isEqualTo(200);
+    }
+
+    @Test
+    void listensByDefaultOnlyAtLoopbackAndTheNodesAddressesAndSkipsAnAbsentVirtualIp() throws Exception {
+        Config config = TestConfig.ofCandidate("m1", host.getHostAddress())
+                .virtualIp(new VirtualIpConfig(Inet4Address.ofLiteral("192.0.2.100"), 24, "eth0"))
+                .set("HTTP_PORT", PORT)
+                .build();
+        var started = new WebServer(config, () -> Snapshots.seenBy("m1"));
+        server = Optional.of(started);
+        started.start();
+        Await.until("the server to listen", started::isListening);
+
+        assertThat(started.problems()).isEmpty();
+        for (InetAddress address : List.of(host, LOOPBACK, InetAddress.ofLiteral("127.0.1.1"))) {
+            new Socket(address, PORT).close();
+        }
+        assertThatThrownBy(() -> new Socket(InetAddress.ofLiteral("127.0.0.2"), PORT).close())
+                .isInstanceOf(ConnectException.class);
+    }
+
+    @Test
+    void defaultAddressesIncludeUniqueLocalButNoGlobalIpv6Address() {
+        Config config =
+                TestConfig.ofCandidate("m1", "10.77.0.11+fd00::11+2001:db8::11").build();
+
+        assertThat(config.value(Key.HTTP_LISTEN).implied(config))
+                .contains(InetAddress.ofLiteral("10.77.0.11"), InetAddress.ofLiteral("fd00::11"))
+                .doesNotContain(InetAddress.ofLiteral("2001:db8::11"));
     }
 
     @Test
@@ -176,6 +209,6 @@ final class WebServerTest {
         WebServer started = start(0);
 
         assertThat(started.problems()).isEmpty();
-        assertThat(started.address()).isEmpty();
+        assertThat(started.isListening()).isFalse();
     }
 }
