@@ -15,7 +15,7 @@
  * chunkserver.c   defers single messages to a chunkserver, and refuses one whose address would move
  * loans.c         lends the sockets of clients to the recovery proxy, and takes them back
  * main_loop.c     waits for mfsmaster's descriptors and for the acknowledgements
- * system_log.c    sends mfsmaster's messages to the system log, unless that is blocked
+ * system_log.c    sends mfsmaster's messages to the system log without file names, unless that is blocked
  *
  * The library runs only on mfsmaster's single thread, and all its memory is static. It makes system calls directly,
  * because dlsym would bind it to the version of the build host's C library.

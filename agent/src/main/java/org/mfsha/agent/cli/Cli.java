@@ -127,6 +127,7 @@ public final class Cli {
                 new Entry("Monitoring", new StatusCommand(), "show the leader, the nodes and all problems"),
                 new Entry("Monitoring", new DoctorCommand(), "check this host and the cluster"),
                 new Entry("Monitoring", new HistoryCommand(), "list the takeovers"),
+                new Entry("Monitoring", new PathsCommand(), "show the paths of the inodes in a message"),
                 new Entry("Monitoring", new VerifyCommand(), "compare a standby's metadata with the leader's"),
                 new Entry("Monitoring", new SupportBundleCommand(), "collect information for a bug report"),
                 new Entry("Maintenance", new SwitchoverCommand(), "move the master to another node"),

@@ -31,11 +31,19 @@ import picocli.CommandLine.Parameters;
         name = "support-bundle",
         description = "Write this node's status, takeover history, doctor findings, configuration and log to one "
                 + "text file for a bug report. Keys, passwords and the names of files in MooseFS are left "
-                + "out; node names and IP addresses are not. It also works while the agent is down. Read the "
-                + "file before you send it.")
+                + "out; node names, IP addresses and mount points are not. It also works while the agent is "
+                + "down. Read the file before you send it.")
 final class SupportBundleCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int LOG_LINES = 5_000;
+
+    /**
+     * Selects what the agent writes to its standard error, and systemd's messages about the units. mfsmaster's messages
+     * have another transport, and can contain file names if it runs without the interposer.
+     */
+    private static final List<String> JOURNAL = List.of(
+            ("journalctl --no-pager -o short-iso -n " + LOG_LINES + " -u mfsha* _TRANSPORT=stdout _TRANSPORT=journal")
+                    .split(" "));
 
     @Parameters(paramLabel = "FILE", description = "file to create; an existing file is never overwritten")
     private Path file;
@@ -47,7 +55,6 @@ final class SupportBundleCommand extends AgentCommand {
     private Optional<Path> log = Optional.empty();
 
     private final List<String> sections = new ArrayList<>();
-    private final List<String> configuredPaths = new ArrayList<>();
 
     private interface Source {
         String read() throws CommandException, ConfigException, IOException, InterruptedException;
@@ -55,9 +62,11 @@ final class SupportBundleCommand extends AgentCommand {
 
     @Override
     public Integer call() throws CommandException {
-        configuredPaths.add(agent.configFile().toString());
         add("versions", SupportBundleCommand::versions);
-        add("status", () -> StatusText.render(agent.request(Api.STATUS, Api.EMPTY, TIMEOUT)));
+        add(
+                "status",
+                () -> StatusText.render(
+                        agent.request(Api.STATUS, Api.EMPTY, TIMEOUT).withoutFileNames()));
         add("history", this::history);
         add("doctor", this::doctor);
         add("mfsha.cfg", this::configuration);
@@ -66,7 +75,7 @@ final class SupportBundleCommand extends AgentCommand {
         }
         add("log", this::log);
         try {
-            String text = new Redaction(configuredPaths).apply(String.join("\n", sections)) + "\n";
+            String text = Redaction.apply(String.join("\n", sections)) + "\n";
             DurableFile.create(file, DurableFile.OWNER_ONLY, Content.of(text, StandardCharsets.UTF_8));
         } catch (FileAlreadyExistsException e) {
             throw new CommandException(ExitStatus.FAILED, file + " already exists and will not be overwritten");
@@ -98,13 +107,11 @@ final class SupportBundleCommand extends AgentCommand {
 
     private String history() throws CommandException {
         return agent.request(Api.HISTORY, Api.EMPTY, TIMEOUT).stream()
-                .map(takeover -> StatusText.render(takeover.withLost(List.of(), takeover.lostCount())))
+                .map(takeover -> StatusText.render(takeover.withoutFileNames()))
                 .collect(Collectors.joining());
     }
 
-    /**
-     * Omits the details, which quote the exports, and does not wrap lines, which would separate a path from its mask.
-     */
+    /** Omits the details, which quote the exports. */
     private String doctor() {
         DoctorReport report = DoctorReport.of(DoctorCommand.checks(agent.configFile()));
         return Stream.concat(report.findings().stream(), report.silenced().stream())
@@ -115,7 +122,6 @@ final class SupportBundleCommand extends AgentCommand {
 
     private String configuration() throws ConfigException {
         var settings = new ConfigReader().readExplicitSettings(agent.configFile());
-        settings.values().stream().filter(value -> value.matches("/.+")).forEach(configuredPaths::add);
         return settings.entrySet().stream()
                 .map(setting -> setting.getKey() + " = " + setting.getValue())
                 .collect(Collectors.joining("\n"));
@@ -123,16 +129,15 @@ final class SupportBundleCommand extends AgentCommand {
 
     private String mooseFsSettings(SettingsFile settings) throws ConfigException, IOException {
         MasterFiles files = new ConfigReader().readMasterFiles(agent.configFile());
-        configuredPaths.add(files.dataPath().toString());
         return settings.significantLines(settings.read(files.cfg()).orElse("")).stream()
                 .map(line -> line.replaceFirst("\\s*#.*", ""))
-                .map(line -> settings == SettingsFile.EXPORTS ? Redaction.export(line) : line)
+                .map(line -> settings == SettingsFile.EXPORTS ? Redaction.export(line) : SettingsFile.redacted(line))
                 .collect(Collectors.joining("\n"));
     }
 
     private String log() throws IOException, InterruptedException {
         List<String> command = log.map(path -> List.of("tail", "-n", "" + LOG_LINES, "--", path.toString()))
-                .orElse(List.of("journalctl", "--no-pager", "-o", "short-iso", "-n", "" + LOG_LINES, "-u", "mfsha*"));
+                .orElse(JOURNAL);
         Path output = Files.createTempFile("mfsha-log", "");
         try {
             Process process = Processes.start(
@@ -141,7 +146,7 @@ final class SupportBundleCommand extends AgentCommand {
                 process.destroyForcibly();
                 throw new IOException(command.getFirst() + " did not finish within " + TIMEOUT.toSeconds() + " s");
             }
-            return Redaction.withoutMasterMessages(new String(Files.readAllBytes(output), StandardCharsets.UTF_8));
+            return new String(Files.readAllBytes(output), StandardCharsets.UTF_8);
         } finally {
             Files.delete(output);
         }

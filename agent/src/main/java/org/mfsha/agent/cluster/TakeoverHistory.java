@@ -32,7 +32,6 @@ import org.mfsha.moosefs.takeover.lost.LostChange;
  */
 public final class TakeoverHistory {
     private static final Logger LOG = System.getLogger(TakeoverHistory.class.getName());
-    private static final int MAX_LOGGED = 1_000;
 
     /**
      * The maximum number of lost entries in a takeover record, which keeps replies small. {@link LostChangeStore}
@@ -134,8 +133,8 @@ public final class TakeoverHistory {
     }
 
     /**
-     * Logs and records local changelog entries that were lost in the takeover of an epoch, and so are not part of the
-     * committed history.
+     * Records local changelog entries that were lost in the takeover of an epoch, and so are not part of the committed
+     * history. Logs only their number, because they contain file names.
      */
     public void recordLoss(long epoch, List<LostChange> changes) {
         boolean harmless = of(epoch).filter(TakeoverRecord::hasAllAcked).isPresent();
@@ -145,13 +144,11 @@ public final class TakeoverHistory {
                         ? "discarded {0} changelog entries that were never acknowledged "
                                 + "to clients; `mfsha history --lost {1}` lists them"
                         : "{0} changelog entries were lost in the takeover of epoch "
-                                + "{1}; `mfsha history --lost {1}` lists them:",
+                                + "{1}; `mfsha history --lost {1}` lists them",
                 changes.size(),
                 String.valueOf(epoch)); // MessageFormat would print a number as 1,234.
         List<String> descriptions =
-                changes.stream().limit(MAX_LOGGED).map(LostChange::format).toList();
-        descriptions.forEach(
-                change -> LOG.log(harmless ? Level.DEBUG : Level.ERROR, "lost changelog entry: {0}", change));
+                changes.stream().limit(MAX_LISTED).map(LostChange::format).toList();
         addLost(epoch, descriptions, persistLoss(epoch, changes));
     }
 

@@ -116,7 +116,7 @@ public final class ConfigValidator {
 
     private List<String> run(Path cfg, Path pipe) throws IOException, InterruptedException {
         Path log = directory.resolve("output");
-        Process process = Processes.start(MasterProgram.processBuilder(
+        Process process = Processes.start(MasterProgram.offlineProcessBuilder(
                         killedWithThisProcess(program.toString(), "-f", "-c", cfg.toString(), "start"))
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile()));

@@ -54,8 +54,13 @@ final class MasterOutput {
             Pattern.compile("^init: .* failed|^error occurred during init|^error applying "
                     + "changelogs|^error$|^can't open changelog file: changelog_ml");
 
-    /** Matches the file name in a message (filesystem.c), which must not reach the unauthenticated status. */
-    private static final Pattern FILE_NAME = Pattern.compile("(?<=file [0-9]{1,10}: ).*|(?<=edge: [0-9]{1,10},).*");
+    /**
+     * Matches the rest of a message from where it quotes a file name or a changelog entry (filesystem.c, changelog.c
+     * and restore.c). {@code native/interposer/system_log.c} shortens the same messages for the system log.
+     */
+    private static final Pattern PRIVATE_TEXT = Pattern.compile(
+            "(edge: (?=\\w+,)|lost MFS change|operation \\(|unknown entry|packet data|file [0-9]+: ).*",
+            Pattern.DOTALL);
 
     /** metadata.c, meta_dostoreall. */
     private static final String SAVE_FAILED = "can't store metadata - exiting";
@@ -133,7 +138,8 @@ final class MasterOutput {
         if (message.isEmpty()) {
             return;
         }
-        lastLine = message;
+        String shortened = PRIVATE_TEXT.matcher(message).replaceFirst("$1...");
+        lastLine = shortened;
         Matcher chunk = REVERTED.matcher(message);
         if (chunk.matches() && reverted.size() < MAX_REVERTED) {
             reverted.add(Long.parseUnsignedLong(chunk.group(1), 16));
@@ -146,9 +152,9 @@ final class MasterOutput {
         } else if (!initialized && acceptRejection(message)) {
             lastLine = rejected.orElseThrow().describe();
         } else if (!terminating
-                && ERROR.matcher(message).find()
-                && !CONSEQUENCE.matcher(message).find()) {
-            error = Optional.of(message);
+                && (ERROR.matcher(shortened).find() || message.startsWith("loading edge: "))
+                && !CONSEQUENCE.matcher(shortened).find()) {
+            error = Optional.of(shortened);
         }
     }
 
@@ -218,9 +224,6 @@ final class MasterOutput {
             return SAVE_FAILED + ". MooseFS 4 exits when it cannot fork for its hourly save: add memory, or run"
                     + " `sysctl vm.overcommit_memory=1`. Also check the free space in DATA_PATH";
         }
-        // The dot of a pattern does not match every control character, so these are replaced first.
-        return FILE_NAME
-                .matcher(Printable.of(exited || failed ? error.orElse(lastLine) : lastLine))
-                .replaceFirst("(not shown)");
+        return Printable.of(exited || failed ? error.orElse(lastLine) : lastLine);
     }
 }

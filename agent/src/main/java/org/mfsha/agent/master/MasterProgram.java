@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.mfsha.linux.Processes;
+import org.mfsha.linux.net.Interposer;
 
 /** Queries the version of the mfsmaster binary without starting a master. Thread-safe. */
 public final class MasterProgram {
@@ -87,6 +88,16 @@ public final class MasterProgram {
     static ProcessBuilder processBuilder(List<String> command) {
         var builder = new ProcessBuilder(command);
         builder.environment().keySet().removeAll(List.of("MALLOC_ARENA_MAX", "MALLOC_MMAP_THRESHOLD_"));
+        return builder;
+    }
+
+    /**
+     * Like {@link #processBuilder}, for an mfsmaster that never serves. The interposer keeps the file names and
+     * passwords in its messages out of the system log.
+     */
+    static ProcessBuilder offlineProcessBuilder(List<String> command) {
+        ProcessBuilder builder = processBuilder(command);
+        Interposer.addSystemLogTo(builder.environment());
         return builder;
     }
 }

@@ -3,6 +3,7 @@ package org.mfsha.agent.master;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +18,8 @@ import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.linux.Processes;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
+import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.DurableFile.Content;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.takeover.replay.CheckpointRepair;
 
@@ -119,8 +122,12 @@ public final class OfflineRestore {
             command.addAll(LOWEST_PRIORITY);
         }
         command.addAll(List.of(program.toString(), "-f", "-c", configuration.toString(), "restore"));
-        Process restore = Processes.start(
-                MasterProgram.processBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()));
+        // A failed run leaves the log behind. It can quote a changelog entry, so only root may read it.
+        Files.deleteIfExists(log);
+        DurableFile.createUnsynced(log, DurableFile.OWNER_ONLY, Content.of("", StandardCharsets.US_ASCII));
+        Process restore = Processes.start(MasterProgram.offlineProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile()));
         try {
             raiseOomScore(restore.pid());
             await(restore, timeout, shouldContinue, watch);

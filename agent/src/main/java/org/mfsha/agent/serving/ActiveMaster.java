@@ -185,7 +185,7 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
                 retries,
                 this::epoch);
         this.announcements = new LateAnnouncements(virtualIp.announcements()::announceAgain, this::awaitsPeers);
-        this.reverted = new RevertedChunkReporter(this, tailer, firstVersion, virtualIp.endpoint(), cluster.history());
+        this.reverted = new RevertedChunkReporter(this, tailer, firstVersion, cluster.history());
         this.mounts = new MountMonitor(virtualIp.endpoint(), master().interposer(), recovery.formerPeers(), hostNames);
         // The recovery is cancelled before the deletions are forgotten, because it would then enable the chunk jobs.
         this.leadership = new Leadership(

@@ -9,7 +9,7 @@ import java.util.Optional;
  * @param preserved whether the new master is known to have every append reservation of the previous one
  * @param fileCount the number of files to which an append was admitted because a timeout expired, up to 1,000
  * @param files the first of these files, each with its inode number and the other mount's host; the leader's log lists
- *     all, with their paths
+ *     all
  * @param absentSessions the first MooseFS sessions with unknown reservations that did not reconnect in time
  * @param absentMounts the hosts and mount points of the first of these sessions, and the number of the others
  */

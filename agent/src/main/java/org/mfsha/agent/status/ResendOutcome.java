@@ -8,7 +8,7 @@ import java.util.Optional;
  * The requests that clients may have resent after a takeover, and that must not be executed twice. Immutable.
  *
  * @param failedCount the number of possibly resent requests that the proxy failed with {@code EIO}, up to 1,000
- * @param failed the first of these requests; the leader's log lists all, with their file names
+ * @param failed the first of these requests; the leader's log lists all
  * @param absentSessions the first MooseFS sessions that have a recorded exchange or append, but did not reconnect in
  *     time
  * @param absentMounts the hosts and mount points of the first of these sessions, and the number of the others

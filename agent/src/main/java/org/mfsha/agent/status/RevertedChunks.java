@@ -30,6 +30,6 @@ public record RevertedChunks(long count, Optional<Long> harmless, List<Long> ino
     public String warning(String leader) {
         return "mfsmaster accepted outdated copies of " + (count - harmless.orElse(0L))
                 + " chunks, so files may have lost confirmed writes, among them the inodes " + inodes + "; the log of "
-                + leader + " has the paths";
+                + leader + " lists all, and `mfsha paths INODE` shows a path";
     }
 }

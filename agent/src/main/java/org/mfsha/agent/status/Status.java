@@ -56,6 +56,11 @@ public record Status(
                 .anyMatch(problem -> problem.id() == id && problem.subject().equals(subject));
     }
 
+    /** Returns a copy for readers other than root; see {@link TakeoverRecord#withoutFileNames}. */
+    public Status withoutFileNames() {
+        return withLastTakeover(lastTakeover.map(TakeoverRecord::withoutFileNames));
+    }
+
     /** Returns a copy with the last takeover replaced. */
     public Status withLastTakeover(Optional<TakeoverRecord> takeover) {
         return with(takeover, problems, redundancy);

@@ -85,6 +85,11 @@ public record TakeoverRecord(
         return unverifiedChunks.map(count -> count > 0).orElse(warning.isPresent());
     }
 
+    /** Returns a copy for readers other than root. It has the number of lost changes, but not their descriptions. */
+    public TakeoverRecord withoutFileNames() {
+        return withLost(List.of(), lostCount);
+    }
+
     /** Returns a copy with the lost changes and their count replaced. */
     public TakeoverRecord withLost(List<String> descriptions, long count) {
         return new TakeoverRecord(

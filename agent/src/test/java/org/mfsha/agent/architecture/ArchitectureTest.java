@@ -299,6 +299,7 @@ final class ArchitectureTest {
                         .map(access -> access.getOriginOwner().getName().replaceAll(".*\\.|\\$.*", "")))
                 .containsOnly(
                         "Bookkeeping",
+                        "ChangelogEntry",
                         "ChangelogOperation",
                         "LostChangeDescriber",
                         "ParsedEntry",

@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.takeover.replay.RejectedEntry;
 
 final class MasterOutputTest {
@@ -77,11 +79,26 @@ final class MasterOutputTest {
         assertThat(output.cause(false)).contains("cannot fork", "vm.overcommit_memory");
     }
 
-    @Test
-    void omitsFileNameFromCause() {
-        var damaged = new MasterOutput();
-        damaged.accept("* currently unavailable file 17: private/name");
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "* currently unavailable file 17: SECRET/name",
+                "lost MFS change 9: 1700000000|CREATE(1,SECRET error,1,420,0,0,0,0):7",
+                "mfsmaster[7]: lost MFS change 9: 1700000000|SETXATTR(7,user.a,\u0085SECRET,0)",
+                "structure error - nextchild/prevchild inconsistency (edge: TRASH,SECRET -> 7)",
+                "loading edge: 1,SECRET->7 error: child not found",
+                "changelog.0.mfs:9: operation (1700000000|UNLINK(1,SECRET):7",
+                "changelog.0.mfs:9: unknown entry 'FUTURE(1,SECRET)",
+                "desync - operation (1700000000|UNLINK(1,SECRET):7) parse error"
+            })
+    void omitsFileNameFromCause(String line) {
+        for (String first : List.of("", "mfsmaster daemon initialized properly")) {
+            var damaged = new MasterOutput();
+            damaged.accept(first);
+            damaged.accept(line);
 
-        assertThat(damaged.cause(false)).isEqualTo("* currently unavailable file 17: (not shown)");
+            assertThat(List.of(damaged.cause(false), damaged.cause(true)))
+                    .noneMatch(cause -> cause.contains("SECRET") || cause.contains("no output"));
+        }
     }
 }

@@ -355,14 +355,14 @@ class LostChunkCommandsLabTest {
 
             cluster.awaitProblem(standby, "chunks-missing", "at index 0 of inode");
             assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("no acknowledged", "is complete");
-            assertThat(cluster.log(standby))
-                    .contains("(/live/duplicated-truncated)", "which a snapshot may still have");
+            assertThat(cluster.log(standby)).contains("which a snapshot may still have");
             cluster.awaitProblem("w1", "chunkservers-unreachable", standby);
             cluster.restoreSteadyState();
             cluster.lab().switchover(Optional.empty());
             cluster.awaitProblem(leader.node(), "chunks-missing", "an earlier takeover");
             try (var fresh = cluster.lab().mountTemporarily("client1")) {
                 Path file = fresh.path().resolve("live/duplicated-truncated");
+                assertThat(cluster.log(standby)).contains(" of inode " + Files.getAttribute(file, "unix:ino") + ":");
                 operations.run("sh", "-c", "mfsfilerepair -d %1$s || mfsfilerepair %1$s".formatted(file));
                 operations.run(
                         "dd",

@@ -138,7 +138,7 @@ class SmallSiteLabTest {
 
             new ClientTools(lab.host("client1")).run("mfssetsclass", "-r", "2CP", lab.mount("client1") + "/images");
 
-            cluster.awaitLog(leader, "check the files [/images/image");
+            cluster.awaitLog(leader, "check the files: inode ");
             cluster.awaitProblem("m2", "chunks-reverted");
             assertThat(cluster.mfsha(leader, "history").output()).containsPattern("among them the inodes \\[\\d+");
         }

@@ -187,10 +187,11 @@ class LostClientLabTest extends RecoveryTests {
         }
         Await.until(
                 "the end of the recovery", LOCK_WAIT, () -> !cluster.recovery().active());
-        String name = "service" + overtaken.indexOf(true);
+        Path overtakenLog = cluster.lab().mount("client2").resolve("service" + overtaken.indexOf(true));
+        String inode = "inode " + Files.getAttribute(overtakenLog, "unix:ino") + " ";
         String host = cluster.lab().host("client1").address();
         cluster.awaitProblem("w1", "appends-at-risk", host);
-        assertThat(cluster.log(standby).lines()).anyMatch(line -> line.contains(name) && line.contains(host));
+        assertThat(cluster.log(standby).lines()).anyMatch(line -> line.contains(inode) && line.contains(host));
         // Only the command looks up the paths. The agent's own status is public.
         assertThat(cluster.mfsha("w1", "status").output()).contains("/service");
         assertThat(cluster.mfsha("w1", "status", "--json").output()).doesNotContain("service");

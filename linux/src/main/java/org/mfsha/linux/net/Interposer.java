@@ -135,10 +135,24 @@ public final class Interposer implements ReplyControl, AutoCloseable {
         return new Interposer(Optional.empty(), Optional.of(reason));
     }
 
+    /**
+     * Makes a new process load the library without an agent, so that it only replaces syslog(3). Does nothing if the
+     * library is missing.
+     */
+    public static void addSystemLogTo(Map<String, String> environment) {
+        if (Files.isReadable(LIBRARY)) {
+            preload(environment);
+        }
+    }
+
+    private static void preload(Map<String, String> environment) {
+        environment.merge("LD_PRELOAD", LIBRARY.toString(), (others, library) -> library + ":" + others);
+    }
+
     /** Adds the variables that load the library to the environment of a new process. */
     public void addTo(Map<String, String> environment) {
         socket.ifPresent(path -> {
-            environment.merge("LD_PRELOAD", LIBRARY.toString(), (others, library) -> library + ":" + others);
+            preload(environment);
             environment.put(CHANNEL_VARIABLE, path.toString());
         });
     }

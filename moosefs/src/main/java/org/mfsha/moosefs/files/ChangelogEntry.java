@@ -195,6 +195,12 @@ public final class ChangelogEntry {
         return start > 0 && end > start ? Optional.of(text.substring(start, end)) : Optional.empty();
     }
 
+    /** Returns the operation and the time for a message. It omits the arguments, which can contain file names. */
+    public String summary() {
+        return operationName().orElse("unknown operation") + " at time "
+                + seconds().orElse(0);
+    }
+
     /**
      * Returns the end of the operation name at {@code start}, or {@code start} if there is no name followed by a
      * parenthesis.

@@ -83,8 +83,9 @@ final class ChangelogMerger implements AutoCloseable {
                         entry.version(),
                         "changelog entry " + entry.version() + " differs between "
                                 + first.reader().file() + " ("
-                                + entry.text() + ") and " + duplicate.reader().file() + " ("
-                                + duplicate.entry().text() + ")");
+                                + entry.summary() + ") and "
+                                + duplicate.reader().file() + " ("
+                                + duplicate.entry().summary() + ")");
             }
             current.add(duplicate.reader());
         }

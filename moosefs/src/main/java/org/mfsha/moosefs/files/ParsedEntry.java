@@ -202,7 +202,7 @@ public final class ParsedEntry {
             value = value * 10 + digit;
         }
         if (at < end || start == end) {
-            throw parseError(entry, "(" + operation + ") has an invalid number: " + text.substring(start, end));
+            throw parseError(entry, "(" + operation + ") has an invalid number at character " + (start + 1));
         }
         return value;
     }

@@ -223,7 +223,8 @@ public final class MasterProbe implements AutoCloseable {
         PayloadReader in = new PayloadReader("path from " + channel.peer(), reply);
         in.skip(8); // inode, size of all paths
         String path = new String(reply.payload(), 12, in.length(), StandardCharsets.UTF_8);
-        return path.startsWith("./") || path.equals("(deleted)") ? path : "/" + path; // Such as "./TRASH (name)".
+        // Other forms are "./TRASH (name)", "(deleted)", and "/" for the root (filesystem.c, fs_get_paths_data).
+        return path.startsWith("./") || path.equals("(deleted)") || path.equals("/") ? path : "/" + path;
     }
 
     @Override

@@ -40,12 +40,8 @@ public record Snapshot(
         Supplier<ProcessStats> processStats) {
     /** Removes the descriptions of lost changes, so that no file names are exposed. */
     public Snapshot {
-        status = status.withLastTakeover(status.lastTakeover().map(Snapshot::withoutFileNames));
-        takeovers = takeovers.stream().map(Snapshot::withoutFileNames).toList();
-    }
-
-    private static TakeoverRecord withoutFileNames(TakeoverRecord takeover) {
-        return takeover.withLost(List.of(), takeover.lostCount());
+        status = status.withoutFileNames();
+        takeovers = takeovers.stream().map(TakeoverRecord::withoutFileNames).toList();
     }
 
     /** Returns the status of the local node. */

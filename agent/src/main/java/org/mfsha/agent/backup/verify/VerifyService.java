@@ -168,10 +168,7 @@ public final class VerifyService implements AutoCloseable {
         return List.copyOf(problems);
     }
 
-    /**
-     * Summarizes the differences without the records, because users who can read the problem list must not see file
-     * names.
-     */
+    /** Summarizes the differences without the records, which contain file names and extended attributes. */
     private static String sections(Verification last) {
         return last.differences().stream()
                 .map(difference -> difference.replaceFirst("(?s)( records? differs?).*", "$1"))
@@ -247,12 +244,12 @@ public final class VerifyService implements AutoCloseable {
                 lastSkipReason = verification.text();
             }
             case FAILED -> LOG.log(Level.ERROR, "could not verify the replica: {0}", verification.text());
-            case DIFFERENT -> {
-                LOG.log(Level.ERROR, "{0}", verification.text());
-                verification
-                        .differences()
-                        .forEach(each -> LOG.log(Level.ERROR, "replica differs from the leader: {0}", each));
-            }
+            case DIFFERENT ->
+                LOG.log(
+                        Level.ERROR,
+                        "{0} ({1}); `mfsha history` shows the differences",
+                        verification.text(),
+                        sections(verification));
         }
         if (verification.result() != Verification.Result.NOT_COMPARED) {
             log.add(verification);

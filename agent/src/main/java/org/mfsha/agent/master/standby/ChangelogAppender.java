@@ -71,8 +71,8 @@ final class ChangelogAppender {
                         false);
             case ChangelogFile.AppendResult.Diverged(ChangelogEntry present) ->
                 throw new FatalStreamException(
-                        "changelog entry " + line.version() + " is '" + line.text() + "' on the leader but '"
-                                + present.text() + "' on this node",
+                        "changelog entry " + line.version() + " differs between the leader (" + line.summary()
+                                + ") and this node (" + present.summary() + ")",
                         true);
             default -> {}
         }

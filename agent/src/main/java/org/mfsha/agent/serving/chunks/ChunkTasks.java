@@ -70,8 +70,8 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
                 context.chunkservers(),
                 new DeletionCheck(timeout, BootClock.nanos()),
                 closed);
-        var unverified = new UnverifiedChunks(
-                endpoint, resolution.unverified(), cluster.history().hasRecentUnverifiedChunks());
+        var unverified =
+                new UnverifiedChunks(resolution.unverified(), cluster.history().hasRecentUnverifiedChunks());
         InetSocketAddress chunkserverPort = endpoint.at(endpoint.ports().chunkservers());
         var placeholders = new Placeholders(chunkserverPort, launcher::authCode, ChunkMonitor.REQUEST_TIMEOUT);
         var moving = new MovingChunkservers(

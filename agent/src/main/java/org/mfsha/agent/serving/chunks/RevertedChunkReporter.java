@@ -11,11 +11,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.serving.changelog.ChangelogTailer;
 import org.mfsha.agent.serving.tasks.LeaderTask;
-import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.agent.status.RevertedChunks;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.history.Lineage;
@@ -23,28 +23,24 @@ import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.MetadataFile;
-import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.layout.FileChunks;
 import org.mfsha.moosefs.takeover.commands.AcceptanceCheck;
 import org.mfsha.moosefs.takeover.commands.ChunkSearch;
-import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
- * Finds the files of the chunks whose outdated copies mfsmaster has declared current. Logs their paths, and adds them
+ * Finds the files of the chunks whose outdated copies mfsmaster has declared current. Logs their inodes, and adds them
  * to this leader's record in the history. A chunk is recorded at once, and marked as harmless afterwards if
  * {@link AcceptanceCheck} proves that, so the report stays if this node fails during the check.
  */
 public final class RevertedChunkReporter implements LeaderTask {
     private static final Logger LOG = System.getLogger(RevertedChunkReporter.class.getName());
     private static final Duration INTERVAL = Duration.ofSeconds(1);
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
     private static final int READ_BYTES = 1 << 20;
 
     private final Leader serving;
     private final ChangelogTailer tailer;
     private final long firstVersion;
-    private final MasterEndpoint endpoint;
     private final TakeoverHistory history;
     private final Set<Long> inodes = new LinkedHashSet<>();
     private long count;
@@ -77,16 +73,10 @@ public final class RevertedChunkReporter implements LeaderTask {
     }
 
     /** Creates the reporter for the mfsmaster whose first changelog entry has the version {@code firstVersion}. */
-    public RevertedChunkReporter(
-            Leader serving,
-            ChangelogTailer tailer,
-            long firstVersion,
-            MasterEndpoint endpoint,
-            TakeoverHistory history) {
+    public RevertedChunkReporter(Leader serving, ChangelogTailer tailer, long firstVersion, TakeoverHistory history) {
         this.serving = serving;
         this.tailer = tailer;
         this.firstVersion = firstVersion;
-        this.endpoint = endpoint;
         this.history = history;
     }
 
@@ -166,11 +156,13 @@ public final class RevertedChunkReporter implements LeaderTask {
             LOG.log(Level.ERROR, "could not find all files that have outdated chunks: {0}", e.getMessage());
         }
         for (long chunk : chunks) {
-            List<String> files =
-                    search.inodesOf(chunk).stream().map(this::describe).toList();
+            String files = search.inodesOf(chunk).stream()
+                    .map(inode -> "inode " + inode)
+                    .collect(Collectors.joining(", "));
             LOG.log(
                     Level.WARNING,
-                    "mfsmaster accepted an outdated copy of chunk %016X; check the files %s".formatted(chunk, files));
+                    "mfsmaster accepted an outdated copy of chunk %016X; check the files: %s"
+                            .formatted(chunk, files.isEmpty() ? "none was found" : files));
             inodes.addAll(search.inodesOf(chunk));
         }
     }
@@ -179,13 +171,5 @@ public final class RevertedChunkReporter implements LeaderTask {
         var reverted = Optional.of(new RevertedChunks(count, Optional.of(harmless), List.copyOf(inodes), at));
         history.of(serving.takeoverEpoch())
                 .ifPresent(takeover -> history.add(takeover.withOutcome(takeover.recovery(), reverted)));
-    }
-
-    private String describe(long inode) {
-        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
-            return Printable.of(master.path(inode)) + " (inode " + inode + ")";
-        } catch (IOException e) {
-            return "inode " + inode + " (no path: " + e.getMessage() + ")";
-        }
     }
 }

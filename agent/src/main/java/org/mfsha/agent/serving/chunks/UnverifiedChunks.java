@@ -1,6 +1,5 @@
 package org.mfsha.agent.serving.chunks;
 
-import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -8,12 +7,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.mfsha.agent.serving.tasks.LeaderTask;
-import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
-import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution.Unverified;
-import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Reports the chunk operations that a takeover could not verify, for as long as mfsmaster lacks any chunk.
@@ -21,14 +17,10 @@ import org.mfsha.moosefs.wire.MasterProbe;
  */
 final class UnverifiedChunks implements LeaderTask {
     private static final Logger LOG = System.getLogger(UnverifiedChunks.class.getName());
-    private static final Duration INTERVAL = Duration.ofSeconds(1);
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
     private static final int MAX_NAMED = 2;
 
-    private final MasterEndpoint endpoint;
     private final List<Unverified> unverified;
     private final boolean earlierUnverified;
-    private int logged;
 
     /**
      * Creates the reporter of unverified chunk operations.
@@ -37,9 +29,8 @@ final class UnverifiedChunks implements LeaderTask {
      * @param earlierUnverified whether a recent takeover also had unverified chunk operations, whose chunks may still
      *     be missing
      */
-    UnverifiedChunks(MasterEndpoint endpoint, List<Unverified> unverified, boolean earlierUnverified) {
+    UnverifiedChunks(List<Unverified> unverified, boolean earlierUnverified) {
         this.earlierUnverified = earlierUnverified;
-        this.endpoint = endpoint;
         this.unverified = unverified;
     }
 
@@ -48,37 +39,22 @@ final class UnverifiedChunks implements LeaderTask {
         return Duration.ZERO;
     }
 
-    /** Logs the operations with the paths of their files, and retries while mfsmaster is busy or suspended. */
+    /** Logs the operations once. */
     @Override
     public Optional<Duration> runRound() {
-        return unverified.isEmpty() || log() ? Optional.empty() : Optional.of(INTERVAL);
-    }
-
-    /** Returns whether all operations have been logged. */
-    private boolean log() {
-        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
-            for (; logged < unverified.size(); logged++) {
-                Unverified next = unverified.get(logged);
-                long inode = next.operation().inode();
-                LOG.log(
-                        Level.WARNING,
-                        "could not verify the operation on {0} ({1}): {2}",
-                        next.operation().describe(),
-                        inode == 0 ? "unknown file" : Printable.of(master.path(inode)),
-                        next.reason());
-            }
-            return true;
-        } catch (IOException e) {
-            // The health check reports an mfsmaster that does not reply.
-            LOG.log(Level.DEBUG, () -> "could not ask mfsmaster about unverified chunks: " + e.getMessage());
+        for (Unverified each : unverified) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not verify the operation on {0}: {1}",
+                    each.operation().describe(),
+                    each.reason());
         }
-        return false;
+        return Optional.empty();
     }
 
     /**
      * Returns a message with the number of chunks that have no valid copy, and with the unverified chunk operations
-     * that may be the cause; empty if no chunk is missing. The message has no file names, because the status is served
-     * without authentication.
+     * that may be the cause; empty if no chunk is missing.
      */
     Optional<Problem> problem(long missing) {
         if (missing == 0 || (unverified.isEmpty() && !earlierUnverified)) {
@@ -91,7 +67,7 @@ final class UnverifiedChunks implements LeaderTask {
         String cause = unverified.isEmpty()
                 ? "an earlier takeover could not verify some chunk operations; see `mfsha history`"
                 : "the takeover could not verify " + unverified.size() + " chunk operations, such as on " + named
-                        + "; the leader's log names the files";
+                        + "; the leader's log lists all";
         return Optional.of(ProblemId.CHUNKS_MISSING.problem(
                 Problem.CLUSTER,
                 missing + " chunks have no valid copy, and " + cause,

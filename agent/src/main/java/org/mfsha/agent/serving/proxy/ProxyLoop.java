@@ -519,7 +519,7 @@ final class ProxyLoop {
                         Level.WARNING,
                         "a request failed with EIO because it may have been executed already; check its result: {0}",
                         request.summary() + " (" + request.details() + ")"));
-        if (handedOver.getCount() == 0) { // The recovery logs the earlier ones, with their paths.
+        if (handedOver.getCount() == 0) { // The recovery logs the earlier ones.
             report.appendRisks().files().stream()
                     .skip(knownRisks.size())
                     .forEach(file -> LOG.log(

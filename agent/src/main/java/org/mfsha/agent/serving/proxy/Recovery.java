@@ -41,7 +41,6 @@ import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.linux.net.LoanChannel;
-import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.recovery.AbsentMounts;
 import org.mfsha.moosefs.recovery.PreviousMaster;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
@@ -61,7 +60,6 @@ import org.mfsha.moosefs.wire.MasterProbe;
  */
 public final class Recovery implements AutoCloseable {
     private static final Logger LOG = System.getLogger(Recovery.class.getName());
-    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
     private static final int MAX_LOGGED_SESSIONS = 100;
 
     /**
@@ -373,7 +371,6 @@ public final class Recovery implements AutoCloseable {
 
     private AppendOutcome appendOutcome(LongFunction<Optional<String>> mountName) {
         AppendRisks risks = report().appendRisks();
-        // No paths, because the status is served without authentication.
         List<String> files = risks.files().stream()
                 .map(file -> "inode " + file.inode() + " (" + mounts.hostOf(file.session()) + ")")
                 .toList();
@@ -393,23 +390,12 @@ public final class Recovery implements AutoCloseable {
 
     private void reportAppendRisks() {
         AppendRisks risks = report().appendRisks();
-        List<Long> inodes = risks.inodes();
-        Map<Long, String> paths = new HashMap<>();
-        if (!inodes.isEmpty() && closed.getCount() > 0) {
-            try (MasterProbe probe = endpoint.probeMaster(QUERY_TIMEOUT)) {
-                for (long inode : inodes) {
-                    paths.put(inode, Printable.of(probe.path(inode)));
-                }
-            } catch (IOException e) {
-                LOG.log(Level.WARNING, "could not request the paths of files from mfsmaster: {0}", e.getMessage());
-            }
-        }
         for (AppendRisks.File file : risks.files()) {
             LOG.log(
                     Level.WARNING,
-                    "appends to {0} continued without waiting for the mount on {1};"
+                    "appends to inode {0} continued without waiting for the mount on {1};"
                             + " if that mount was appending too, records may be missing",
-                    paths.getOrDefault(file.inode(), "a file") + " (inode " + file.inode() + ")",
+                    file.inode(),
                     mounts.hostOf(file.session()));
         }
         if (!risks.absentSessions().isEmpty()) {
@@ -502,7 +488,6 @@ public final class Recovery implements AutoCloseable {
     }
 
     private Optional<ResendOutcome> resendOutcome(ResendReport report, LongFunction<Optional<String>> mountName) {
-        // No file names, because the status is served without authentication.
         List<String> failed =
                 report.failed().stream().map(ResendReport.Failure::summary).toList();
         return report.equals(ResendReport.NONE)

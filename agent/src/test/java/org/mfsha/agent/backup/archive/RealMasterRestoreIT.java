@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -112,6 +113,24 @@ class RealMasterRestoreIT {
         assertThatThrownBy(() -> restorer.restore(timeline, _ -> saved.getLast().version(), home.resolve(subdirectory)))
                 .hasMessageContaining("the user " + user + " can modify " + home);
         assertThat(home).isEmptyDirectory();
+    }
+
+    @Test
+    void otherUsersCanReadNeitherTheResultNorTheLogOfAFailedRestore() throws Exception {
+        Timeline timeline = Catalogue.ofNode(data).timelineEndingAt(Optional.empty());
+        long version = saved.getLast().version();
+        var failing = new Restorer(new MasterFiles(data, Path.of("/bin/false"), master.cfg()), _ -> {}, new Progress());
+        Path failed = directory.resolve("failed");
+        assertThatThrownBy(() -> failing.restore(timeline, _ -> version, failed))
+                .hasMessageContaining("mfsmaster restore failed");
+
+        for (Path file : List.of(
+                failed.resolve("mfsmaster-restore.log"),
+                restore(Catalogue.ofNode(data), version).path())) {
+            assertThat(Files.getPosixFilePermissions(file))
+                    .as(file.toString())
+                    .doesNotContain(PosixFilePermission.OTHERS_READ);
+        }
     }
 
     private static void runWorkload(Path mount, int round) throws IOException {

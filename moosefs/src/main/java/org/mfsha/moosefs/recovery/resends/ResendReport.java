@@ -25,7 +25,7 @@ public record ResendReport(List<Failure> failed, List<Long> absentSessions) {
      * A request that may or may not have taken effect.
      *
      * @param summary the operation, its inode and its session, in at most 60 ASCII characters and without file names
-     * @param details the names or the source file, as printable text
+     * @param details the other inode, if there is one; also without file names
      */
     public record Failure(String summary, String details) {}
 }

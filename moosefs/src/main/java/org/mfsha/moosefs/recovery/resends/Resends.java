@@ -1,6 +1,5 @@
 package org.mfsha.moosefs.recovery.resends;
 
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -8,7 +7,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.recovery.clients.Client;
 import org.mfsha.moosefs.recovery.clients.Phase;
 import org.mfsha.moosefs.recovery.clients.Request;
@@ -211,15 +209,11 @@ public final class Resends {
     /** Adds an exchange, an append or a removal to the report, and returns the status with which it fails. */
     private int fail(Effect effect, long session) {
         if (effect.operation().isEmpty()) {
-            Name name = effect.removes().orElseThrow();
-            return fail("removal in inode " + name.directory(), session, display(name));
+            return fail("removal in inode " + effect.removes().orElseThrow().directory(), session, "of one name");
         }
         return switch (effect.operation().get()) {
             case Exchange(Name source, Name target) ->
-                fail(
-                        "exchange in inode " + source.directory(),
-                        session,
-                        display(source) + " with " + display(target) + " in inode " + target.directory());
+                fail("exchange in inode " + source.directory(), session, "with a name in inode " + target.directory());
             case Append(long target, long source) ->
                 fail("mfsappendchunks to inode " + target, session, "from inode " + source);
         };
@@ -230,9 +224,5 @@ public final class Resends {
             failures.add(new ResendReport.Failure(operation + " by session " + session, details));
         }
         return Messages.EIO;
-    }
-
-    private static String display(Name name) {
-        return Printable.of(new String(name.name().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8));
     }
 }

@@ -60,7 +60,7 @@ final class UnrecordedOperationsTest {
         assertFails(scenario.reconnect(2), exchange(1), EIO);
         assertThat(scenario.policy.resendReport(scenario.now).failed())
                 .hasSize(2)
-                .startsWith(new ResendReport.Failure("exchange in inode 9 by session 1", "a with b in inode 9"));
+                .startsWith(new ResendReport.Failure("exchange in inode 9 by session 1", "with a name in inode 9"));
     }
 
     @ParameterizedTest
