@@ -5,10 +5,14 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
-/* The maximum size of a configuration file, as in ConfigParser.MAX_CHARS. */
+/* The maximum size of a configuration file, as in ConfigFile.java. */
 #define MAX_FILE_BYTES (256 * 1024)
+
+#define UNUSABLE_REMEDY "check that this is the mfsha configuration file, and save it as UTF-8"
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 /* One configuration key. Definitions without a value and repeated definitions are ignored. */
 struct setting {
@@ -38,13 +42,15 @@ static char *read_text(const char *file) {
             " make sure that it is a text file and that the current user can read it",
             file, strerrordesc_np(errno));
     }
-    if (length > MAX_FILE_BYTES) {
-        fail(CONFIGURATION,
-            "%s: the file is larger than %d characters; check that this is the mfsha configuration file", file,
-            MAX_FILE_BYTES);
-    }
     close(fd);
-    return text;
+    if (length > MAX_FILE_BYTES) {
+        fail(CONFIGURATION, "%s: the file is larger than %d KiB; " UNUSABLE_REMEDY, file, MAX_FILE_BYTES / 1024);
+    }
+    if (memchr(text, '\0', length) != NULL) {
+        fail(CONFIGURATION, "%s: the file contains zero bytes, as UTF-16 does; " UNUSABLE_REMEDY, file);
+    }
+    text[length] = '\0';
+    return strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0 ? text + strlen(BYTE_ORDER_MARK) : text;
 }
 
 /* Returns whether the character is one of the ASCII characters that Java's String.strip removes. */
@@ -64,6 +70,22 @@ static char *strip(char *text) {
     return text;
 }
 
+/* Returns the value in the stripped rest of a line, without quotes and comment, as Definition.java does. */
+static char *parse_value(char *rest) {
+    char *closing = *rest == '"' || *rest == '\'' ? strchr(rest + 1, *rest) : NULL;
+    if (closing != NULL && (closing[1] == '\0' || closing[1 + strspn(closing + 1, " \t")] == '#')) {
+        *closing = '\0';
+        return rest + 1;
+    }
+    for (char *at = rest; *at != '\0'; at++) {
+        if (*at == '#' && (at == rest || at[-1] == ' ' || at[-1] == '\t')) {
+            *at = '\0';
+            break;
+        }
+    }
+    return strip(rest);
+}
+
 /* Parses a KEY = VALUE line. Other lines are ignored, so that commands work despite errors elsewhere in the file. */
 static void parse_line(char *line, int number, struct setting *settings, size_t count) {
     line = strip(line);
@@ -75,10 +97,10 @@ static void parse_line(char *line, int number, struct setting *settings, size_t 
     if (*line == '#' || *equals != '=') {
         return;
     }
-    char *value = strip(equals + 1);
+    char *value = parse_value(strip(equals + 1));
     for (size_t i = 0; i < count; i++) {
         struct setting *setting = &settings[i];
-        if (strlen(setting->key) == key && strncmp(setting->key, line, key) == 0 && *value != '\0'
+        if (strlen(setting->key) == key && strncasecmp(setting->key, line, key) == 0 && *value != '\0'
             && setting->value == NULL) {
             setting->value = value;
             setting->line = number;

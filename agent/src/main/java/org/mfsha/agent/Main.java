@@ -1,7 +1,7 @@
 package org.mfsha.agent;
 
 import java.io.PrintWriter;
-import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import org.mfsha.agent.cli.Cli;
 import org.mfsha.agent.runtime.DaemonProcess;
@@ -12,9 +12,9 @@ public final class Main {
 
     public static void main(String[] arguments) {
         disableDigitGrouping();
-        Charset charset = System.out.charset();
-        PrintWriter out = new PrintWriter(System.out, true, charset);
-        PrintWriter err = new PrintWriter(System.err, true, charset);
+        // Not the locale's encoding, which is ASCII under cron and would turn parts of a path into question marks.
+        PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
+        PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
         System.exit(Cli.run(new DaemonProcess(), out, err, arguments));
     }
 

@@ -32,7 +32,7 @@ final class RotateKeyCommand {
         public Integer call() throws CommandException {
             try {
                 Path file = ConfigReader.keyFile(new ConfigReader().readExplicitSettings(agent.configFile()));
-                String text = new String(System.in.readNBytes(KeyFile.MAX_BYTES), StandardCharsets.ISO_8859_1);
+                String text = new String(System.in.readNBytes(KeyFile.MAX_BYTES), StandardCharsets.UTF_8);
                 ClusterKey added = KeyFile.addNewKey(file, text);
                 out().println(file + " now contains the key " + added.fingerprint());
             } catch (ConfigException | KeyException | IOException e) {

@@ -1,21 +1,22 @@
 package org.mfsha.agent.config;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
 
 /** Updates individual values in an operator's configuration file and preserves all other lines. */
 public final class ConfigEditor {
-    private static final Pattern DEFINITION = Pattern.compile("([ \t]*([A-Z_]+)[ \t]*=[ \t]*).*");
+    /** The byte order mark of UTF-8, with one character for each byte. */
+    private static final String BOM = "\357\273\277";
 
     private ConfigEditor() {}
 
@@ -27,9 +28,10 @@ public final class ConfigEditor {
         Map<String, String> remaining = new LinkedHashMap<>(values);
         List<String> lines = new ArrayList<>();
         for (String line : text.lines().toList()) {
-            Matcher definition = DEFINITION.matcher(line);
-            boolean matches = definition.matches() && remaining.containsKey(definition.group(2));
-            lines.add(matches ? definition.group(1) + remaining.remove(definition.group(2)) : line);
+            lines.add(Definition.parse(line)
+                    .filter(definition -> remaining.containsKey(definition.name()))
+                    .map(definition -> definition.with(requireNonNull(remaining.remove(definition.name()))))
+                    .orElse(line));
         }
         remaining.values().removeIf(String::isEmpty);
         return ConfigTemplate.of(String.join("\n", lines)).fillIn(remaining);
@@ -42,6 +44,13 @@ public final class ConfigEditor {
      */
     public static synchronized void update(Path file, Map<String, String> values) throws IOException {
         Path real = file.toRealPath(); // The file may be a symbolic link.
-        DurableFile.replaceWithBackup(real, Content.of(update(Files.readString(real), values), StandardCharsets.UTF_8));
+        // With one character for each byte, comments in any encoding stay as they are.
+        String bytes = new String(ConfigFile.bytes(real), ISO_8859_1);
+        String bom = bytes.startsWith(BOM) ? BOM : "";
+        Map<String, String> encoded = new LinkedHashMap<>(values);
+        encoded.replaceAll((_, value) -> new String(value.getBytes(UTF_8), ISO_8859_1));
+        String updated = bom + update(bytes.substring(bom.length()), encoded);
+        DurableFile.replaceWithBackup(
+                real, Content.of(bytes.contains("\r\n") ? updated.replace("\n", "\r\n") : updated, ISO_8859_1));
     }
 }

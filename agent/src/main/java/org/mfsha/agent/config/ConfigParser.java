@@ -1,37 +1,21 @@
 package org.mfsha.agent.config;
 
+import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Optional;
 
-/**
- * Splits a configuration file into keys and values with their line numbers. As in MooseFS (mfscommon/cfg.c 3.0.117), a
- * comment is a whole line that starts with {@code #}, and whitespace around keys and values is ignored.
- */
+/** Splits a configuration file into keys and values with their line numbers; see {@link Definition} for the syntax. */
 final class ConfigParser {
-    /** The maximum file size. A larger file cannot plausibly be an mfsha configuration. */
-    static final int MAX_CHARS = 256 * 1024;
-
-    private static final Pattern DEFINITION = Pattern.compile("[ \t]*([!-<>-~]+)[ \t]*=[ \t]*(.*)");
-
     private ConfigParser() {}
 
     record Entry(int line, String value) {}
 
     /** Parses all lines and adds a problem for each invalid one. A key with an empty value is treated as not set. */
     static Map<Key<?>, Entry> parse(Path file, String text, List<ConfigProblem> problems) {
-        if (text.length() > MAX_CHARS) {
-            problems.add(new ConfigProblem(
-                    file,
-                    0,
-                    "the file is larger than " + MAX_CHARS + " characters",
-                    "check that this is the mfsha configuration file"));
-            return Map.of();
-        }
         Map<Key<?>, Entry> entries = new LinkedHashMap<>();
         List<String> lines = text.lines().toList();
         for (int index = 0; index < lines.size(); index++) {
@@ -45,18 +29,49 @@ final class ConfigParser {
 
     private static void parseLine(
             Path file, int number, String line, Map<Key<?>, Entry> entries, List<ConfigProblem> problems) {
-        Matcher matcher = DEFINITION.matcher(line);
-        if (!matcher.matches()) {
+        Optional<Definition> definition = Definition.parse(line);
+        Optional<Key<?>> key = definition.flatMap(found -> Key.byName(found.name()));
+        if (definition.isEmpty()) {
             problems.add(new ConfigProblem(
                     file, number, "invalid line: " + truncate(line), "use KEY = VALUE, or start a comment with #"));
-            return;
+        } else if (key.isEmpty()) {
+            problems.add(unknownKey(file, number, truncate(definition.get().name())));
+        } else {
+            checkValue(file, number, line, definition.get()).ifPresent(problems::add);
+            add(file, new Entry(number, key.get().canonical(definition.get().value())), key.get(), entries, problems);
         }
-        String name = matcher.group(1);
-        String value = matcher.group(2).strip();
-        Key.byName(name)
-                .ifPresentOrElse(
-                        key -> add(file, new Entry(number, value), key, entries, problems),
-                        () -> problems.add(unknownKey(file, number, name)));
+    }
+
+    private static Optional<ConfigProblem> checkValue(Path file, int number, String line, Definition definition) {
+        String name = definition.name();
+        String value = definition.value();
+        String written = line.substring(definition.head().length());
+        boolean isQuoted = !written.startsWith(value);
+        if (value.indexOf('\uFFFD') >= 0) {
+            return Optional.of(
+                    new ConfigProblem(file, number, name + " has a value that is not UTF-8", "save the file as UTF-8"));
+        }
+        if (!isQuoted && Definition.isAmbiguousWithoutQuotes(value)) {
+            return Optional.of(new ConfigProblem(
+                    file,
+                    number,
+                    name + " = " + truncate(value) + " is ambiguous",
+                    "enclose the whole value in quotes, and put a blank before the # of a comment"));
+        }
+        // Up to 0.7.0, the comment was part of the value, and so of the directory's name.
+        if (name.equals(Key.DATA_PATH.name) && written.startsWith("/") && !written.equals(value) && exists(written)) {
+            return Optional.of(new ConfigProblem(
+                    file,
+                    number,
+                    "an earlier release has stored this node's data in a directory whose name includes the comment",
+                    "to keep using it, write DATA_PATH = " + Definition.quoted(written)));
+        }
+        return Optional.empty();
+    }
+
+    /** {@link File} accepts any text as a path, whatever the locale is. */
+    private static boolean exists(String path) {
+        return new File(path).exists();
     }
 
     private static void add(
@@ -75,7 +90,7 @@ final class ConfigParser {
         List<String> hints = new ArrayList<>();
         Key.closestTo(name).ifPresent(key -> hints.add("did you mean " + key + "?"));
         hints.add("see mfsha.cfg.dist for all valid keys");
-        return new ConfigProblem(file, number, "unknown key " + truncate(name), String.join(" ", hints));
+        return new ConfigProblem(file, number, "unknown key " + name, String.join(" ", hints));
     }
 
     private static String truncate(String text) {

@@ -3,7 +3,6 @@ package org.mfsha.agent.config;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -245,7 +244,12 @@ public final class ConfigReader {
 
     private static String readText(Path file) throws ConfigException {
         try {
-            return Files.readString(file);
+            return ConfigFile.read(file);
+        } catch (ConfigFile.UnusableException e) {
+            throw unreadable(
+                    file,
+                    String.valueOf(e.getMessage()),
+                    "check that this is the mfsha configuration file, and save it as UTF-8");
         } catch (NoSuchFileException e) {
             throw unreadable(
                     file,

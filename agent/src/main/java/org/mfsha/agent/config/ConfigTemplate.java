@@ -55,6 +55,7 @@ public final class ConfigTemplate {
      */
     public String fillIn(Map<String, String> values) {
         Map<String, String> remaining = new LinkedHashMap<>(values);
+        remaining.replaceAll((_, value) -> Definition.quoted(value));
         List<String> filled = new ArrayList<>();
         for (String line : lines) {
             Matcher example = EXAMPLE.matcher(line);

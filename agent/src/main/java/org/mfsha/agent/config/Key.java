@@ -8,6 +8,7 @@ import static org.mfsha.agent.config.Key.Scope.HOST;
 import static org.mfsha.agent.config.Key.Scope.MASTERS;
 import static org.mfsha.agent.config.Key.Scope.NODE;
 import static org.mfsha.agent.config.ValueType.ELECTION_MODE;
+import static org.mfsha.agent.config.ValueType.KEYWORDS;
 import static org.mfsha.agent.config.ValueType.LISTEN_ADDRESSES;
 import static org.mfsha.agent.config.ValueType.PATH;
 import static org.mfsha.agent.config.ValueType.REPLICATION_MODE;
@@ -64,7 +65,7 @@ public final class Key<T> {
     static final Key<Path> MASTER_DATA_PATH = new Key<>("MASTER_DATA_PATH", PATH, "/var/lib/mfs", HOST, RESTART);
     static final Key<Path> GUARD_PROGRAM = new Key<>("GUARD_PROGRAM", PATH, "", NODE, RESTART);
     public static final Key<Level> LOG_LEVEL = new Key<>("LOG_LEVEL", SEVERITY, "info", NODE, RELOAD);
-    public static final Key<String> SILENCED_FINDINGS = new Key<>("SILENCED_FINDINGS", TEXT, "", NODE, RELOAD);
+    public static final Key<String> SILENCED_FINDINGS = new Key<>("SILENCED_FINDINGS", KEYWORDS, "", NODE, RELOAD);
 
     static final Key<ElectionMode> ELECTION = new Key<>("ELECTION", ELECTION_MODE, "internal", NODE, RESTART);
     static final Key<Long> SETTLE_MILLIS = new Key<>("SETTLE_MILLIS", number(0, 60_000), "1200", CLUSTER, RESTART);
@@ -181,6 +182,11 @@ public final class Key<T> {
 
     static Optional<Key<?>> byName(String name) {
         return ALL.stream().filter(key -> key.name.equals(name)).findFirst();
+    }
+
+    /** Returns a value in the spelling in which nodes compare and exchange it. */
+    String canonical(String text) {
+        return type.ignoresCase() ? text.toLowerCase(Locale.ROOT) : text;
     }
 
     /** Returns the key whose name is most similar to the given unknown name, or empty if no key is similar enough. */

@@ -117,7 +117,7 @@ public final class SharedSettings {
             throw new IOException(
                     file + " or its directory is read-only: make it writable, or set " + edits + " in it");
         }
-        Config edited = new ConfigReader().read(file, ConfigEditor.update(Files.readString(file), edits));
+        Config edited = new ConfigReader().read(file, ConfigEditor.update(ConfigFile.read(file), edits));
         return running.with(KEYS.stream()
                 .filter(Key::isReloadable)
                 .collect(Collectors.toMap(Key::toString, edited.source()::text)));

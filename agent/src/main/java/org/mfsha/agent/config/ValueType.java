@@ -22,20 +22,23 @@ import org.mfsha.core.replica.SynchronousStandbys.Mode;
  * The syntax and the range of a setting's value. Immutable.
  *
  * @param range the range as {@code mfsha.cfg.dist} states it; empty for a type that is not numeric
+ * @param ignoresCase whether the value consists of keywords, which the parser gets in lower case
  * @param parser returns the value, or reports a problem and returns empty. For a list, it reports the invalid items and
  *     returns the valid ones
  */
-record ValueType<T>(String range, Function<Input, Optional<T>> parser) {
+record ValueType<T>(String range, boolean ignoresCase, Function<Input, Optional<T>> parser) {
     private static final int MAX_NODES = 15;
     private static final int MAX_NAME_CHARS = 32;
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*");
 
     static final ValueType<String> TEXT = new ValueType<>("", input -> Optional.of(input.text()));
 
+    static final ValueType<String> KEYWORDS = new ValueType<>("", true, TEXT.parser());
+
     static final ValueType<Path> PATH =
             simple(ValueType::absolutePath, "is not an absolute path", "use a path that starts with /");
 
-    static final ValueType<ListenAddresses> LISTEN_ADDRESSES = new ValueType<>("", ValueType::listenAddresses);
+    static final ValueType<ListenAddresses> LISTEN_ADDRESSES = new ValueType<>("", true, ValueType::listenAddresses);
 
     static final ValueType<List<Subnet>> SUBNETS = new ValueType<>("", input -> Optional.of(subnets(input)));
 
@@ -51,6 +54,10 @@ record ValueType<T>(String range, Function<Input, Optional<T>> parser) {
             Map.of("off", Mode.OFF, "on", Mode.ON, "strict", Mode.STRICT),
             "use off (clients never wait for a standby), on (they wait while a synchronous standby is available)"
                     + " or strict (they always wait)");
+
+    ValueType(String range, Function<Input, Optional<T>> parser) {
+        this(range, false, parser);
+    }
 
     /**
      * A text to convert.
@@ -112,7 +119,10 @@ record ValueType<T>(String range, Function<Input, Optional<T>> parser) {
     }
 
     private static <T> ValueType<T> choice(Map<String, T> values, String remedy) {
-        return simple(text -> Optional.ofNullable(values.get(text)), "is invalid", remedy);
+        return new ValueType<>(
+                "",
+                true,
+                input -> Optional.ofNullable(values.get(input.text())).or(() -> input.reject("is invalid", remedy)));
     }
 
     private static <T> ValueType<T> simple(Function<String, Optional<T>> parser, String problem, String remedy) {

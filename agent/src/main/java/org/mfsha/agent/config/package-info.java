@@ -1,7 +1,7 @@
 /**
  * Reads and validates the agent's configuration file, {@code mfsha.cfg}, before any other component starts.
  *
- * <p>The file uses MooseFS's configuration syntax ({@code KEY = VALUE}, mfscommon/cfg.c 3.0.117) and can be identical
+ * <p>The file has lines {@code KEY = VALUE} ({@link org.mfsha.agent.config.Definition}) and can be identical
  * on all nodes except for {@code NODE_NAME}. {@link org.mfsha.agent.config.ConfigParser} splits the lines into keys and
  * values, {@link org.mfsha.agent.config.ValueType} validates each value, and
  * {@link org.mfsha.agent.config.ConfigChecks} validates them against each other and against this host.

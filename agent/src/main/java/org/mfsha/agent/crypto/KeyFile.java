@@ -13,6 +13,7 @@ import java.security.SecureRandom;
 import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
@@ -20,7 +21,8 @@ import org.mfsha.moosefs.files.DurableFile.Content;
 /**
  * Reads and writes the file that stores the {@link ClusterKey}. It consists of comment lines, the header
  * {@code mfsha-key-v1}, and a line of 64 hexadecimal digits. During a rotation there are two such lines, with the new
- * key first. Only the owner may have permissions on the file.
+ * key first. As in {@code mfsha.cfg}, a byte order mark, quotes, the letter case and a comment behind a line do not
+ * matter. Only the owner may have permissions on the file.
  */
 public final class KeyFile {
     /** The first line that is not a comment. */
@@ -163,7 +165,7 @@ public final class KeyFile {
             if (Files.size(file) > MAX_BYTES) {
                 throw new KeyException(file + " is not a valid key file: it is larger than " + MAX_BYTES + " bytes");
             }
-            List<String> lines = contentLines(Files.readString(file, StandardCharsets.ISO_8859_1));
+            List<String> lines = contentLines(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
             parse(file.toString(), lines);
             return lines;
         } catch (NoSuchFileException e) {
@@ -185,8 +187,9 @@ public final class KeyFile {
 
     private static List<String> contentLines(String text) {
         return text.lines()
-                .map(String::strip)
-                .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+                .map(line -> line.replaceFirst("(?s)#.*", "").replaceFirst("^\uFEFF", ""))
+                .map(line -> line.strip().replaceFirst("^([\"'])(.*)\\1$", "$2").toLowerCase(Locale.ROOT))
+                .filter(line -> !line.isEmpty())
                 .toList();
     }
 

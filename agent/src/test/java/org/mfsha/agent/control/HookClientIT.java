@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.cli.ExitStatus;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.status.LostChangeList;
 
 /**
  * Tests the hook client, the C program that the hooks of external failover managers run. The tests start it through
@@ -49,10 +51,9 @@ final class HookClientIT {
         command.addAll(List.of(arguments));
         Path out = directory.resolve("out");
         Path err = directory.resolve("err");
-        Process process = new ProcessBuilder(command)
-                .redirectOutput(out.toFile())
-                .redirectError(err.toFile())
-                .start();
+        var builder = new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(err.toFile());
+        builder.environment().put("LC_ALL", "C");
+        Process process = builder.start();
         return new ProcessResult(process.waitFor(), Files.readString(out), Files.readString(err));
     }
 
@@ -81,6 +82,23 @@ final class HookClientIT {
 
             assertThat(run(operation, "-c", config.toString()))
                     .isEqualTo(new ProcessResult(ExitStatus.OK, reply + "\n", ""));
+        }
+    }
+
+    /** The other commands run in a JVM, whose default encoding depends on the locale. */
+    @Test
+    void jsonOutputIsUtf8InTheLocaleOfCron() throws Exception {
+        var change = new LostChangeList.Change(
+                7, Optional.empty(), "CREATE", Optional.of("/zażółć.txt"), Optional.empty(), "created");
+        Operation<Api.LostChanges, LostChangeList> lost = (request, _) ->
+                new LostChangeList(2, "m2", Optional.empty(), 1, request.from() == 0 ? List.of(change) : List.of());
+        try (var _ = new ControlServer(socket, new OperationTable().add(Api.LOST, lost), Duration.ofMinutes(1))) {
+            // The first reply loads many classes, which can take longer than the command waits.
+            var _ = new ControlClient(socket, Duration.ofMinutes(1)).request(Api.LOST, new Api.LostChanges(2, 0));
+
+            assertThat(run("history", "--lost", "2", "--json", "-c", config.toString())
+                            .out())
+                    .contains("\"/zażółć.txt\"");
         }
     }
 
@@ -190,9 +208,11 @@ final class HookClientIT {
                 "||| |\t |#|\u000b",
                 "CONTROL_SOCKET|DATA_PATH|CONTROL_SOCKET|DATA_PATH|CONTROL_SOCKETS|data_path|",
                 "=| = |=| = |\t=\t| | == |\f=",
-                "/no/where|/no//where/|/no/./a/../where|/../no|/no where # here|no/where||\"/no\"|/",
+                "/no/where|/no//where/|/no/./a/../where|/../no|/no where # here|no/where||\"/no\"|/"
+                        + "|'/no #1'|\"/no\" \"|/no#1|\"\"|# none|\"/no",
+                "||| # 'é\"|#x|\t#",
                 "\n|\n|\r\n|\r| \n|\u001f\n\n");
-        StringBuilder text = new StringBuilder();
+        StringBuilder text = new StringBuilder(random.nextInt(4) == 0 ? "\uFEFF" : "");
         for (int lines = random.nextInt(5); lines > 0; lines--) {
             for (String part : parts) {
                 String[] choices = part.split("\\|", -1);

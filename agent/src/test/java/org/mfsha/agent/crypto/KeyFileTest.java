@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -29,6 +30,24 @@ final class KeyFileTest {
     void readsBackCreatedKey() throws Exception {
         ClusterKey created = KeyFile.create(file, new SecureRandom());
         assertThat(KeyFile.read(file).getFirst().fingerprint()).isEqualTo(created.fingerprint());
+    }
+
+    /** Each character is one byte. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "\357\273\277# comment\r\nmfsha-key-v1\r\n%s\r\n",
+                "\357\273\277mfsha-key-v1\n%s",
+                "# \344\205 x\nmfsha-key-v1 # header\n%s\t# \344",
+                "MFSHA-KEY-V1\n\"%S\""
+            })
+    void readsFileAsEditorsSaveIt(String format) throws Exception {
+        ClusterKey created = KeyFile.create(file, new SecureRandom());
+        String exported = KeyFile.export(file);
+        Files.writeString(file, format.formatted(exported.lines().toList().getLast()), StandardCharsets.ISO_8859_1);
+
+        assertThat(KeyFile.read(file).getFirst().fingerprint()).isEqualTo(created.fingerprint());
+        assertThat(KeyFile.export(file)).isEqualTo(exported);
     }
 
     @Test

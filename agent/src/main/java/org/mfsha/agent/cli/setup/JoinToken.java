@@ -151,7 +151,7 @@ public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> 
                 "# Join token for an mfsha cluster; pass it to `mfsha join`. It "
                         + "contains the cluster key, so delete it after use.",
                 HEADER));
-        settings.forEach((name, value) -> lines.add(name + " = " + value));
+        ConfigTemplate.of("").fillIn(settings).lines().forEach(lines::add);
         files.forEach((file, text) -> lines.add(file.encode(text)));
         return String.join("\n", lines) + "\n" + key;
     }

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
+import org.mfsha.agent.config.ConfigFile;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.ConfigTemplate;
 import org.mfsha.agent.crypto.KeyException;
@@ -130,7 +131,7 @@ record NewNode(Config config, Map<String, String> settings, String key, Optional
 
     private static ConfigTemplate template(Path file) throws SetupException {
         try {
-            return Files.exists(file) ? ConfigTemplate.of(Files.readString(file)) : ConfigTemplate.bundled();
+            return Files.exists(file) ? ConfigTemplate.of(ConfigFile.read(file)) : ConfigTemplate.bundled();
         } catch (IOException e) {
             throw new SetupException(
                     "could not read " + file + ": " + e + "; make sure that you run this command as root", e);
