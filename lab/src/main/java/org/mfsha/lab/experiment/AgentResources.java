@@ -47,7 +47,11 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
         THREADS(2),
         DESCRIPTORS(2),
         /** The files in {@code DATA_PATH}, except for the {@link #GROWING_DIRECTORIES}. */
-        FILES(2);
+        FILES(2),
+        /** The rows of the history in the heap, which nothing removes; see {@link Permitted#UNBOUNDED_HISTORY}. */
+        HISTORY_ROWS(Long.MAX_VALUE),
+        /** The files in the directory {@code lost}, to which the same applies. */
+        LOST_FILES(Long.MAX_VALUE);
 
         private final long tolerance;
 
@@ -56,20 +60,22 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
         }
     }
 
+    private static final String HISTORY_ROW = "org.mfsha.agent.status.TakeoverRecord";
+
     /**
-     * The tables that grow on purpose in a soak test: the class of a row, and the bytes that one row retains. These are
-     * the history of takeovers, the master's sessions, and the last 4,096 ends of writes. Each verification leaves
+     * The tables that grow in a soak test: the class of a row, and the bytes that one row retains. These are the
+     * {@link Kind#HISTORY_ROWS}, the master's sessions, and the last 4,096 ends of writes. Each verification leaves
      * sessions behind, because a new mfsmaster deletes none in its first two minutes (sessions.c, 4.59.2).
      */
     private static final Map<String, Integer> EXPECTED_ROWS = Map.of(
-            "org.mfsha.agent.status.TakeoverRecord", 2_000,
-            "org.mfsha.moosefs.takeover.clients.SessionTracker$Session", 1_000,
-            "org.mfsha.moosefs.takeover.commands.ChunkLockTracker$WriteEnd", 128);
+            HISTORY_ROW,
+            2_000,
+            "org.mfsha.moosefs.takeover.clients.SessionTracker$Session",
+            1_000,
+            "org.mfsha.moosefs.takeover.commands.ChunkLockTracker$WriteEnd",
+            128);
 
-    /**
-     * The directories that grow on purpose. The archive keeps the metadata of 30 days. The other one gets a file for
-     * each takeover that has discarded changelog entries, which {@code mfsha history --lost} lists.
-     */
+    /** The archive keeps the metadata of 30 days. The other directory has the {@link Kind#LOST_FILES}. */
     private static final Set<String> GROWING_DIRECTORIES = Set.of("archive", "lost");
 
     private static final Pattern HISTOGRAM_ROW =
@@ -92,7 +98,9 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
         }
         long pid = agents.getFirst().pid();
         Map<Kind, Long> amounts = new TreeMap<>();
-        amounts.put(Kind.LIVE_HEAP_KIB, liveHeapKib(jcmd(pid, "GC.class_histogram")));
+        String histogram = jcmd(pid, "GC.class_histogram");
+        amounts.put(Kind.LIVE_HEAP_KIB, liveHeapKib(histogram));
+        amounts.put(Kind.HISTORY_ROWS, historyRows(histogram));
         amounts.put(Kind.RESIDENT_KIB, agents.getFirst().residentKib());
         jcmd(pid, "System.trim_native_heap"); // malloc keeps what the compiler and the histogram have freed.
         String heap = jcmd(pid, "GC.heap_info");
@@ -102,6 +110,8 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
             amounts.put(Kind.DESCRIPTORS, descriptors.count());
         }
         amounts.put(Kind.FILES, (long) countedFiles(host.var("mfsha")).size());
+        long lostEntries = countedFiles(host.var("mfsha").resolve("lost")).size(); // including the directory, if any
+        amounts.put(Kind.LOST_FILES, Math.max(0, lostEntries - 1));
         return new AgentResources(pid, amounts);
     }
 
@@ -127,6 +137,13 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
         return found;
     }
 
+    /** Returns by how many rows and files a series has grown that count as {@link Permitted#UNBOUNDED_HISTORY}. */
+    static long unboundedGrowth(List<AgentResources> series) {
+        return Stream.of(Kind.HISTORY_ROWS, Kind.LOST_FILES)
+                .mapToLong(kind -> late(series, kind) - early(series, kind))
+                .sum();
+    }
+
     /** Returns the lowest amount in the second quarter of a series. */
     static long early(List<AgentResources> series, Kind kind) {
         return lowest(series.subList(series.size() / 4, series.size() / 2), kind);
@@ -142,6 +159,16 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
                 .mapToLong(each -> each.amounts.getOrDefault(kind, 0L))
                 .min()
                 .orElseThrow();
+    }
+
+    /** Returns the number of takeover records in a histogram of jcmd. */
+    static long historyRows(String histogram) {
+        return HISTOGRAM_ROW
+                .matcher(histogram)
+                .results()
+                .filter(row -> row.group("class").equals(HISTORY_ROW))
+                .mapToLong(row -> Long.parseLong(row.group("objects")))
+                .sum();
     }
 
     /** Adds up a histogram of jcmd. Fillers are no objects, but gaps that the garbage collector has left. */

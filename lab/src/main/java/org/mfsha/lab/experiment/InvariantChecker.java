@@ -16,10 +16,12 @@ import org.mfsha.lab.experiment.Observation.ObservedMasters;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.Completion;
+import org.mfsha.lab.load.CounterLoad;
 import org.mfsha.lab.load.ErrnoNames;
 import org.mfsha.lab.load.FileOperation.Kind;
 import org.mfsha.lab.load.Finding;
 import org.mfsha.lab.load.MixedJobs;
+import org.mfsha.lab.load.ModelWorkload;
 
 /**
  * Checks the observations of a round against mfsha's guarantees. A finding is a violation unless a case of {@link
@@ -99,6 +101,16 @@ final class InvariantChecker {
                         Rule.REFUSALS_ARE_RARE,
                         "EIO in " + rounds + " of " + takeovers + " takeovers, expected in at most 1 of "
                                 + TAKEOVERS_PER_REFUSAL));
+    }
+
+    /** Counts the results that the {@link Control} limits, for an experiment that checks the other results itself. */
+    static Map<Permitted, Long> controlledCases(ModelWorkload.Report models, CounterLoad.Reads counterReads) {
+        var counts = new Verdict();
+        counts.count(Permitted.CORRECTED_STALE_READS, counterReads.corrected());
+        for (Finding finding : models.findings()) {
+            Optional.ofNullable(COMPARED_WITH_CONTROL.get(finding.kind())).ifPresent(row -> counts.count(row, 1));
+        }
+        return counts.permitted();
     }
 
     /** Checks the losses, chunks, reads and errors of a round. These rules also apply to plain MooseFS. */

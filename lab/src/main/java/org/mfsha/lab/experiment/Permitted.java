@@ -17,8 +17,8 @@ import org.mfsha.lab.experiment.FaultKind.Outage;
 import org.mfsha.lab.experiment.Observation.InjectedFault;
 
 /**
- * Lists every case in which a chaos run accepts a loss, an error, a wrong result or a long wait. Anything else is a
- * violation.
+ * Lists every case in which an experiment accepts a loss, an error, a wrong result, a long wait or a leak. Anything
+ * else is a violation.
  *
  * <p>A condition gets only an {@link InjectedFault}, which has the settings and the actions of the lab, so that no
  * report of mfsha can make it true. {@link InvariantChecker} matches the symptom that the reason names, and counts it.
@@ -106,6 +106,10 @@ enum Permitted {
             DEFECT,
             "the lab restarts the metalogger after a power cut of all nodes, because it would not reconnect",
             fault -> fault.kind().cutsAllNodes()),
+    UNBOUNDED_HISTORY(
+            DEFECT,
+            "the history and the directory lost grow with the takeovers; only the soak test measures that",
+            OutageBounds::mayReplaceLeader),
     CORRECTED_STALE_READS(CONTROL, "the first read of a counter overtakes its cache invalidation", _ -> true),
     CORRECTED_SHARED_READS(CONTROL, "a read of a shared file overtakes its cache invalidation", _ -> true),
     LASTING_RESIZED_READS(CONTROL, "a mount keeps old data or an old size after another one has truncated", _ -> true),

@@ -173,6 +173,12 @@ public final class Soak extends Experiment {
         var result = new RoundResult(List.of(event.name()), event.name(), none, none, none, List.of(), violations);
         return MixedRound.withCounts(result, mixed)
                 .with(report)
+                .withPermitted(InvariantChecker.controlledCases(report, mixed.counterReads()))
+                .withPermitted(Map.of(
+                        Permitted.INTERRUPTED_SNAPSHOT,
+                        jobs.errors().stream()
+                                .filter(Completion::isInterruptedSnapshot)
+                                .count()))
                 .with("errors", jobs.errors().size())
                 .with("worst_operation_ms", jobs.slowestMillis(""));
     }
@@ -202,6 +208,12 @@ public final class Soak extends Experiment {
             }
             AgentResources.growth(series).forEach(growth -> grown.add(node + ": " + growth));
         });
+        long unbounded = resources.values().stream()
+                .mapToLong(AgentResources::unboundedGrowth)
+                .sum();
+        Map<Permitted, Long> permitted = new Summary(Map.of(), results, List.of()).permitted();
+        permitted.put(Permitted.UNBOUNDED_HISTORY, unbounded);
+        print("%n%s", Permitted.table(permitted));
         return grown;
     }
 }

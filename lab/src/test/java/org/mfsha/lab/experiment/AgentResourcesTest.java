@@ -30,6 +30,18 @@ final class AgentResourcesTest {
     }
 
     @Test
+    void growthOfTheHistoryIsCountedAsAPermittedCase() {
+        List<AgentResources> series = LongStream.range(0, 8)
+                .map(index -> AgentResources.historyRows(
+                        "1: %d 64 org.mfsha.agent.status.TakeoverRecord".formatted(5 * index)))
+                .mapToObj(rows -> new AgentResources(1, Map.of(Kind.HISTORY_ROWS, rows)))
+                .toList();
+
+        assertThat(AgentResources.growth(series)).isEmpty();
+        assertThat(AgentResources.unboundedGrowth(series)).isEqualTo(20);
+    }
+
+    @Test
     void liveHeapOmitsFillersAndTheRowsThatAreExpected() {
         assertThat(AgentResources.liveHeapKib("""
                          num     #instances         #bytes  class name (module)
