@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -188,11 +189,10 @@ final class Observer implements AutoCloseable {
         mixedLines = mixedReport.lines();
         mixedCounts = mixedReport.toJson();
         // These jobs have continued during the other checks, while their slowed mounts caught up with the fault.
-        ModelWorkload.Report modelReport = models.verify(HUNG_OPERATION_TIMEOUT).plus(mixedReport.models());
-        for (Map.Entry<String, LocalClient> client : localClients.entrySet()) {
-            boolean killed = killedHosts.contains(client.getKey());
-            modelReport = modelReport.plus(client.getValue().compareWithModels(killed));
-            missing.addAll(client.getValue().verify(killed));
+        ModelWorkload.Report modelReport = mixedReport.models();
+        for (Verified verified : verifyModelsAndLocalClients(killedHosts)) {
+            modelReport = modelReport.plus(verified.models());
+            missing.addAll(verified.missing());
         }
         killedHosts.forEach(jobs::discard);
         Jobs applications = jobs.take();
@@ -217,6 +217,21 @@ final class Observer implements AutoCloseable {
         locks.discardBefore(end);
         mixed = startMixedJobs();
         return observation;
+    }
+
+    private record Verified(ModelWorkload.Report models, List<Anomaly> missing) {}
+
+    /** These checks share no files. Together, they pause all their jobs, which leaves the CPU time to them. */
+    private List<Verified> verifyModelsAndLocalClients(Set<String> killedHosts)
+            throws IOException, InterruptedException, TimeoutException {
+        List<Callable<Verified>> checks = new ArrayList<>();
+        checks.add(() -> new Verified(models.verify(HUNG_OPERATION_TIMEOUT), List.of()));
+        localClients.forEach((host, client) -> {
+            boolean killed = killedHosts.contains(host);
+            checks.add(() -> new Verified(client.compareWithModels(killed), client.verify(killed)));
+        });
+        // Each step of a check has its own timeout.
+        return Await.allWithin("the checks of the models and local clients", VERIFY_TIMEOUT.multipliedBy(4), checks);
     }
 
     /** Returns the removals that failed with EIO, and whose directory the takeover history names for that. */

@@ -2,6 +2,8 @@ package org.mfsha.lab.system;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -78,10 +80,21 @@ public final class Await {
     /** Runs a task that may hang on a separate thread, and interrupts that thread when the timeout expires. */
     public static <T> T within(String description, Duration timeout, Callable<T> work)
             throws IOException, InterruptedException, TimeoutException {
-        FutureTask<T> task = new FutureTask<>(work);
-        Thread.ofPlatform().daemon().name(description).start(task);
+        return allWithin(description, timeout, List.of(work)).getFirst();
+    }
+
+    /** Like {@link #within}, but runs several tasks at the same time. Returns their results in the same order. */
+    public static <T> List<T> allWithin(String description, Duration timeout, List<Callable<T>> work)
+            throws IOException, InterruptedException, TimeoutException {
+        long startNanos = System.nanoTime();
+        List<FutureTask<T>> tasks = work.stream().map(FutureTask::new).toList();
+        tasks.forEach(Thread.ofPlatform().daemon().name(description)::start);
         try {
-            return task.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            List<T> results = new ArrayList<>();
+            for (FutureTask<T> task : tasks) {
+                results.add(task.get(timeout.toNanos() - (System.nanoTime() - startNanos), TimeUnit.NANOSECONDS));
+            }
+            return results;
         } catch (TimeoutException timedOut) {
             throw new TimeoutException(description + ": timed out after " + timeout.toMillis() + " ms");
         } catch (ExecutionException failed) {
@@ -90,7 +103,7 @@ public final class Await {
             }
             throw new IOException(description + ": " + failed.getCause(), failed);
         } finally {
-            task.cancel(true);
+            tasks.forEach(task -> task.cancel(true));
         }
     }
 }
