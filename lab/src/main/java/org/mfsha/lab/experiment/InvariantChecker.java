@@ -1,6 +1,7 @@
 package org.mfsha.lab.experiment;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
@@ -148,20 +149,26 @@ final class InvariantChecker {
                 .forEach(error ->
                         verdict.judge(permittedError(error, hasPermittedLoss), Rule.NO_ERRORS, error.message()));
         observation.damagedChunks().forEach(chunk -> verdict.reject(Rule.CHUNKS_ARE_INTACT, chunk));
-        verdict.count(
-                Permitted.CORRECTED_STALE_READS, observation.counterReads().corrected());
-        observation
-                .counterReads()
-                .lasting()
-                .forEach(read -> verdict.judge(
-                        permittedStaleRead(read.host().equals(RemoteJobs.HOST), read.cachedNanos()),
-                        Rule.NO_STALE_READS,
-                        read.toString()));
+        checkCounters(observation.counterReads());
         observation
                 .models()
                 .findings()
                 .forEach(finding ->
                         verdict.judge(permittedFinding(finding), Rule.RESULTS_MATCH_MODEL, finding.toString()));
+    }
+
+    /** The increment after a stale read refreshes the mount's cache, so a loss explains no second one in that file. */
+    private void checkCounters(CounterLoad.Reads reads) {
+        verdict.count(Permitted.CORRECTED_STALE_READS, reads.corrected());
+        Set<List<String>> stale = new HashSet<>();
+        for (CounterLoad.StaleRead read : reads.lasting()) {
+            boolean isFirst = stale.add(List.of(read.host(), read.path()));
+            verdict.judge(
+                    permittedStaleRead(read.host().equals(RemoteJobs.HOST), read.cachedNanos())
+                            .filter(reason -> isFirst || reason != Permitted.STALE_READ_AFTER_LOSS),
+                    Rule.NO_STALE_READS,
+                    read.toString());
+        }
     }
 
     private void checkLoss(Anomaly lost, Rule rule) {

@@ -82,6 +82,17 @@ class InvariantCheckerTest {
     }
 
     @Test
+    void permitsOnlyOneStaleReadOfEachCounterAndMountAfterLoss() {
+        scenario.replication = Replication.STRICT;
+        var read = new StaleRead("client1", "counter", 1, 2, SECOND);
+        scenario.counterReads = new Reads(9, 0, List.of(read, new StaleRead("client2", "counter", 1, 2, SECOND)));
+        assertThat(violations(FaultKind.POWER_CUT)).isEmpty();
+
+        scenario.counterReads = new Reads(9, 0, List.of(read, new StaleRead("client1", "counter", 3, 4, SECOND)));
+        assertThat(violations(FaultKind.POWER_CUT)).containsExactly(Rule.NO_STALE_READS);
+    }
+
+    @Test
     void rejectsAdmittedLossUnderStrictEvenIfNothingIsMissing() {
         scenario.replication = Replication.STRICT;
         assertThat(kindsThatAccept(Rule.TAKEOVERS_ARE_COMPLETE)).containsExactlyElementsOf(POWER_CUTS_OF_ALL);
