@@ -226,11 +226,23 @@ public final class Lab implements AutoCloseable {
      * can be read on return; other hosts keep all files. The next agent on each host reads a new boot ID.
      */
     public void powerOff(String... names) throws IOException, InterruptedException {
+        cutPower(false, names);
+    }
+
+    /**
+     * Like {@link #powerOff}, but the chunkservers lose nothing. This is for faults of several hosts, after which no
+     * copy of a chunk would have the latest writes.
+     */
+    public void powerOffKeepingChunks(String... names) throws IOException, InterruptedException {
+        cutPower(true, names);
+    }
+
+    private void cutPower(boolean keepsChunks, String... names) throws IOException, InterruptedException {
         List<Host> victims = new ArrayList<>();
         for (String name : names) {
             victims.add(host(name));
         }
-        long cutNanos = new Power(spec).cut(victims);
+        long cutNanos = new Power(spec).cut(victims, keepsChunks);
         victims.forEach(victim -> lastPowerOffNanos.put(victim.name(), cutNanos));
     }
 
@@ -359,8 +371,7 @@ public final class Lab implements AutoCloseable {
     }
 
     /**
-     * Adds a chunkserver to a candidate, which starts with its host. Its data is not on the {@link HostDisk}, so it
-     * survives a power cut like that of the other chunkservers. Call this before anything runs.
+     * Adds a chunkserver to a candidate, which starts with its host. Call this before anything runs.
      */
     public void installChunkserver(String host) throws IOException, InterruptedException {
         new HostFiles(spec).installChunkserver(host(host));

@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.system.Await;
@@ -28,11 +27,15 @@ final class Power {
     /**
      * Cuts the power of all these hosts at the same instant; see {@link Lab#powerOff}.
      *
+     * @param keepsChunks whether the chunkservers' disks lose nothing
      * @return that instant, as {@link System#nanoTime()}
      */
-    long cut(List<Host> hosts) throws IOException, InterruptedException {
-        List<HostDisk> disks =
-                hosts.stream().map(HostDisk::of).flatMap(Optional::stream).toList();
+    long cut(List<Host> hosts, boolean keepsChunks) throws IOException, InterruptedException {
+        List<HostDisk> disks = hosts.stream()
+                .map(HostDisk::of)
+                .flatMap(List::stream)
+                .filter(disk -> !keepsChunks || !disk.hasChunks())
+                .toList();
         if (hosts.size() > 1 || !disks.isEmpty()) {
             // No process may react to the failure of its disk or of another host.
             List<Long> pids = new ArrayList<>();
@@ -78,9 +81,8 @@ final class Power {
     }
 
     private static void sync(Host host) throws IOException, InterruptedException {
-        Optional<HostDisk> disk = HostDisk.of(host);
-        if (disk.isPresent()) {
-            disk.get().sync();
+        for (HostDisk disk : HostDisk.of(host)) {
+            disk.sync();
         }
     }
 

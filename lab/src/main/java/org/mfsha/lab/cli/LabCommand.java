@@ -147,8 +147,8 @@ public final class LabCommand implements Callable<Integer> {
             @Option(
                             names = "--disks",
                             paramLabel = "TYPE",
-                            description = "give each node a file system on a loop device, so that poweroff loses"
-                                    + " unsynced data: ${COMPLETION-CANDIDATES}")
+                            description = "give each node and chunkserver a file system on a loop device, so that"
+                                    + " poweroff loses unsynced data: ${COMPLETION-CANDIDATES}")
                     Optional<HostDisk.FileSystem> disks,
             @Option(
                             names = "--moosefs",

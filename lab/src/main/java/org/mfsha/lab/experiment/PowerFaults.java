@@ -21,7 +21,10 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.system.Await;
 
-/** Cuts the power of nodes. On the disks of a chaos run, they lose what they have not synced. */
+/**
+ * Cuts the power of nodes. On the disks of a chaos run, they lose what they have not synced. If all nodes lose power,
+ * their chunkservers keep all data, because MooseFS has no copy left from which the latest writes could be restored.
+ */
 final class PowerFaults {
     private static final List<Role> NODES = List.of(LEADER, STANDBY, WITNESS);
     private static final Duration TAKEOVER_TIMEOUT = Duration.ofMillis(OutageBounds.STEADY_STATE_MILLIS);
@@ -111,7 +114,7 @@ final class PowerFaults {
                     hosts.add(topology.name(role));
                 }
             }
-            topology.lab().powerOff(hosts.toArray(String[]::new));
+            topology.lab().powerOffKeepingChunks(hosts.toArray(String[]::new));
         });
     }
 
