@@ -73,6 +73,7 @@ nav:
           - docs/internals/safety.md
           - docs/internals/recovery.md
           - docs/internals/rare-cases.md
+          - docs/internals/power-failures.md
           - docs/internals/synthetic-messages.md
           - docs/internals/interposer.md
           - native/README.md

@@ -18,12 +18,6 @@
 #define CSTOMA_DELETE 121 /* chunk:64 status:8 */
 #define DELETION_RESULT_BYTES 17
 
-/* The first message of a chunkserver: step:8 version:32 ip:32 port:16, and further fields. */
-#define CSTOMA_REGISTER 100
-#define REGISTER_BEGIN 60
-#define REGISTER_BEGIN_BYTES (HEADER_BYTES + 55)
-#define PORT_OFFSET (HEADER_BYTES + 9)
-
 /* With AUTH_CODE, the chunkserver repeats that message with a digest between the step and the version. */
 #define DIGEST_BYTES 16
 

@@ -148,6 +148,9 @@ EXPORTED ssize_t writev(int fd, const struct iovec *parts, int count) {
     if (connection == NULL || connection->role == PLACEHOLDER) {
         return system_writev(fd, parts, count);
     }
+    if (admission_discards(connection, parts, count)) {
+        return (ssize_t) parts->iov_len;
+    }
     return (connection->role == METALOGGER ? connection_write_entries : connection_write)(connection, parts, count);
 }
 
@@ -163,6 +166,11 @@ EXPORTED ssize_t read(int fd, void *buffer, size_t capacity) {
             return (ssize_t) inserted;
         }
         capacity = client_limit_read(&connection->client, capacity);
+    }
+    const enum admission admission = connection == NULL ? PASSES : admission_of(connection);
+    if (admission != PASSES) {
+        errno = EAGAIN;
+        return admission == WAITS ? -1 : 0;
     }
     ssize_t length = syscall(SYS_read, (long) fd, buffer, capacity);
     if (active && length == 1 && main_loop_postpones_signal(fd, *(const uint8_t *) buffer)) {

@@ -13,6 +13,7 @@
  * records.c       records the replies to changes of names, for the next leader
  * conversions.c   makes mfsmaster log the conversions of flocks
  * chunkserver.c   defers single messages to a chunkserver, and refuses one whose address would move
+ * admission.c     holds the registration of a chunkserver until the agent admits it
  * loans.c         lends the sockets of clients to the recovery proxy, and takes them back
  * main_loop.c     waits for mfsmaster's descriptors and for the acknowledgements
  * system_log.c    sends mfsmaster's messages to the system log without file names, unless that is blocked
@@ -134,12 +135,23 @@ struct deletion {
     uint8_t message[DELETION_BYTES];
 };
 
+/* The first message of a chunkserver: step:8 version:32 ip:32 port:16, and further fields. */
+#define CSTOMA_REGISTER 100
+#define REGISTER_BEGIN 60
+#define REGISTER_BEGIN_BYTES (HEADER_BYTES + 55)
+#define PORT_OFFSET (HEADER_BYTES + 9)
+
+#define ADMITTED (-1)
+
+enum admission { PASSES, WAITS, REFUSED };
+
 /* The start of a chunkserver's registration with a password, up to its port. No more is stored of any message. */
 #define MAX_REGISTRATION_BYTES (HEADER_BYTES + 27)
 
 /* Used by chunkserver.c. */
 struct chunkserver {
     int64_t stopped_turn; /* control->turn_end when the reply to a list of chunks was deferred; 0 if none is */
+    int64_t ticket;       /* used by admission.c: 0 before the first message, and ADMITTED after the wait */
     int deletion_count;
     int input_length;
     size_t skipped; /* the bytes of the current input message that remain to be skipped */
@@ -354,6 +366,11 @@ bool chunkserver_has_deferred(const struct connection *connection);
 size_t chunkserver_take_released(struct connection *connection, uint8_t buffer[MAX_OWN_BYTES]);
 uint32_t chunkserver_source(const struct connection *connection);
 void chunkserver_scan_input(struct connection *connection, const uint8_t *bytes, size_t length);
+
+/* admission.c */
+enum admission admission_of(struct connection *connection);
+bool admission_is_pending(struct connection *connection);
+bool admission_discards(const struct connection *connection, const struct iovec *parts, int count);
 
 /* loans.c */
 void loans_set_channel(int fd);

@@ -269,7 +269,7 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
                 owes_replies = owes_replies || connection->wait != NO_WAIT || client_awaits_change(&connection->client);
                 events &= ~POLLIN;
             }
-            if (connection->loan.state == DUE) {
+            if (connection->loan.state == DUE || admission_is_pending(connection)) {
                 events &= ~POLLIN;
             }
             if (has_own_input(connection, events)) {

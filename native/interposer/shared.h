@@ -15,12 +15,14 @@
  * The environment variable with the path of the agent's socket. Change its number with any layout in this file, so that
  * the library of another release stays inactive. Interposer.java has the name too.
  */
-#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_8"
+#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_9"
 
 #define MAX_STANDBYS 16 /* also in ReplyControl.java */
 
 /* Two for each of the guard's MAX_ADDRESSES. */
 #define MAX_MOVING_ADDRESSES 16
+
+#define ADMISSION_SLOTS 256
 
 /* Sequentially consistent accesses. The test of all interleavings replaces them. */
 #ifndef LOAD
@@ -63,6 +65,10 @@ struct control {
      */
     int64_t moving_addresses[MAX_MOVING_ADDRESSES];
     int64_t own_address;
+
+    /* If this is not 0, a chunkserver's registration waits until its ticket is in the slot at its remainder. */
+    int64_t holds_registrations;
+    int64_t admitted[ADMISSION_SLOTS];
 
     /* These do not change after the interposer has received the page. */
     int64_t metalogger_port;  /* connections to this port are not held */
@@ -155,7 +161,13 @@ struct loan_message {
 };
 
 /* InterposerEvent.java describes the events. */
-enum { DELETION_DEFERRED = 1, DELETION_FINISHED = 2, REGISTRATION_STOPPED = 3, REGISTRATION_REFUSED = 4 };
+enum {
+    DELETION_DEFERRED = 1,
+    DELETION_FINISHED = 2,
+    REGISTRATION_STOPPED = 3,
+    REGISTRATION_REFUSED = 4,
+    REGISTRATION_HELD = 5,
+};
 
 /* A message from the interposer consists of 1 to MAX_EVENTS of these. */
 struct event {

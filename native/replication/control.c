@@ -178,6 +178,12 @@ int control_release_deletions(struct link *link, int64_t serial) {
     return 0;
 }
 
+/* If this fails, mfsmaster has been woken already, or notices the change within 10 ms. */
+static int wake_master(const struct link *link) {
+    send(link->channel, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+    return 0;
+}
+
 /* Sets mfsmaster's start time back. Has no effect once mfsmaster listens. */
 int control_backdate_start(struct link *link, int64_t seconds) {
     STORE(link->control->backdated_seconds, seconds);
@@ -278,9 +284,18 @@ int64_t control_take_records(struct link *link, struct reply_record *copies) {
 
 int control_start_turn(struct link *link, int64_t end) {
     STORE(link->control->turn_end, end);
-    /* If this fails, mfsmaster has been woken already, or notices the change within 10 ms. */
-    send(link->channel, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+    return wake_master(link);
+}
+
+int control_hold_registrations(struct link *link) {
+    STORE(link->control->holds_registrations, 1);
     return 0;
+}
+
+/* The ticket comes from mfsmaster's process, and may have any value. */
+int control_admit(struct link *link, int64_t ticket) {
+    STORE(link->control->admitted[(uint64_t) ticket % ADMISSION_SLOTS], ticket);
+    return wake_master(link);
 }
 
 /* Returns the descriptor that becomes readable with the next events, plus 1; 0 if no events can arrive. */

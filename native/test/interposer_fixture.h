@@ -72,6 +72,7 @@ static ssize_t limited_writev(int fd, const struct iovec *parts, int count) {
     return length;
 }
 
+#include "../interposer/admission.c"
 #include "../interposer/agent.c"
 #include "../interposer/changelog.c"
 #include "../interposer/chunkserver.c"

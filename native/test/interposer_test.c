@@ -444,6 +444,43 @@ static void real_chunkserver_cannot_become_a_placeholder(void) {
     CHECK(got(server, ""));
 }
 
+/* Returns a new chunkserver that has sent the first bytes of a registration. */
+static struct peer *begin_registration(uint8_t step, uint8_t port, size_t length) {
+    uint8_t input[REGISTER_BEGIN_BYTES] = {[3] = CSTOMA_REGISTER, [7] = 55, [8] = step, [13] = 10, [18] = port};
+    struct peer *peer = accept_peer(CHUNKSERVER);
+    CHECK(write(peer->remote, input, length) == (ssize_t) length);
+    await_input(peer->fd);
+    return peer;
+}
+
+static void registration_is_hidden_and_gets_no_keep_alive_until_it_is_admitted(void) {
+    uint8_t input[REGISTER_BEGIN_BYTES];
+    control_hold_registrations(&agent);
+    struct peer *peer = begin_registration(REGISTER_BEGIN, 7, sizeof input);
+    CHECK(read(peer->fd, input, sizeof input) < 0 && errno == EAGAIN);
+    const struct event held = events[0];
+    CHECK(event_count == 1 && held.kind == REGISTRATION_HELD && held.value == (INT64_C(10) << 40 | 7));
+
+    control_admit(&agent, held.serial + ADMISSION_SLOTS);
+    offer(peer, "nop");
+    deliver_agent_messages();
+    CHECK(peer->revents == 0 && read(peer->fd, input, sizeof input) < 0);
+
+    control_admit(&agent, held.serial);
+    deliver_agent_messages();
+    CHECK(peer->revents == POLLIN && read(peer->fd, input, sizeof input) == sizeof input && got(peer, ""));
+}
+
+static void placeholder_is_not_held_and_a_partial_or_old_registration_is_refused(void) {
+    uint8_t input[REGISTER_BEGIN_BYTES];
+    control_hold_registrations(&agent);
+    CHECK(read(begin_registration(REGISTER_BEGIN, 0, sizeof input)->fd, input, sizeof input) == sizeof input);
+    CHECK(read(begin_registration(REGISTER_BEGIN, 7, PORT_OFFSET)->fd, input, sizeof input) == 0);
+    peer_count--;
+    CHECK(read(begin_registration(OLD_REGISTER_BEGIN, 7, sizeof input)->fd, input, sizeof input) == 0);
+    CHECK(event_count == 0);
+}
+
 /* Returns whether mfsmaster can read a whole registration that announces an address, in two pieces. */
 static bool can_register(uint32_t announced, size_t digest_bytes, size_t split) {
     uint8_t input[REGISTER_BEGIN_BYTES + DIGEST_BYTES] = {[3] = CSTOMA_REGISTER, [8] = REGISTER_BEGIN};
@@ -871,6 +908,8 @@ int main(void) {
     RUN(signal_waits_for_at_most_a_second);
     RUN(output_to_a_placeholder_is_never_held);
     RUN(real_chunkserver_cannot_become_a_placeholder);
+    RUN(registration_is_hidden_and_gets_no_keep_alive_until_it_is_admitted);
+    RUN(placeholder_is_not_held_and_a_partial_or_old_registration_is_refused);
     RUN(registration_with_a_moving_address_is_refused_at_any_split);
     RUN(old_registration_of_moosefs_3_is_refused_but_a_list_of_one_chunk_is_not);
     RUN(chunkserver_that_connects_from_the_virtual_ip_gets_the_own_address_or_is_refused);

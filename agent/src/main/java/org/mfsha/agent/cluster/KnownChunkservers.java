@@ -169,6 +169,11 @@ public final class KnownChunkservers {
         return Stream.of(host, InetAddress.ofLiteral(remap.listed(host.getHostAddress())));
     }
 
+    /** Returns the {@code ADDRESS:PORT} under which mfsmaster lists a chunkserver that announces this address. */
+    public String endpointOf(InetSocketAddress announced) {
+        return remap.listed(announced.getAddress().getHostAddress()) + ":" + announced.getPort();
+    }
+
     /** Connects to a chunkserver at its listed address, or at the one from which it connects to mfsmaster. */
     public ChunkserverProbe connect(InetSocketAddress listed) throws IOException {
         String original = remap.original(listed.getAddress().getHostAddress());

@@ -3,6 +3,7 @@ package org.mfsha.agent.replication;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.copies.CopyVerifier;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.AccountLookup;
 import org.mfsha.agent.master.MasterLauncher;
@@ -15,6 +16,7 @@ import org.mfsha.moosefs.takeover.clients.ReplyRecords;
  * The resources of this host that both roles of a candidate use.
  *
  * @param connections the known client connections of the leader
+ * @param copies follows the changelog, and checks the copies of chunkservers that may have lost power
  * @param replyRecords the replies of the current and earlier leaders to the last changes of names
  */
 public record CandidateHost(
@@ -23,6 +25,7 @@ public record CandidateHost(
         VirtualIp virtualIp,
         KnownConnections connections,
         UnmanagedMaster unmanagedMaster,
+        CopyVerifier copies,
         ReplyRecords replyRecords) {
     /**
      * Cleans up after the previous agent process, and installs the firewall rules. If only that agent has died, its
@@ -30,7 +33,8 @@ public record CandidateHost(
      *
      * @param newMember whether this node has never accepted an epoch
      */
-    public static CandidateHost open(Config config, KnownConnections connections, boolean newMember)
+    public static CandidateHost open(
+            Config config, KnownConnections connections, CopyVerifier copies, boolean newMember)
             throws IOException, InterruptedException {
         Path dataPath = config.local().dataPath();
         var unmanagedMaster = new UnmanagedMaster(config);
@@ -45,6 +49,6 @@ public record CandidateHost(
                 VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
         virtualIp.firewall().allowMetaloggers(config.metadataReaders());
         virtualIp.firewall().restrictLocalUsers(store.masterUid());
-        return new CandidateHost(store, launcher, virtualIp, connections, unmanagedMaster, new ReplyRecords());
+        return new CandidateHost(store, launcher, virtualIp, connections, unmanagedMaster, copies, new ReplyRecords());
     }
 }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.Network;
@@ -20,6 +21,7 @@ import org.mfsha.agent.replication.stream.LogFetchClient;
 import org.mfsha.agent.replication.stream.ReplicationStream;
 import org.mfsha.agent.transport.Link;
 import org.mfsha.core.replica.KnownLeader;
+import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Route;
 
@@ -36,6 +38,7 @@ public final class Replicator {
     private final PeerTable peers;
     private final EventQueue events;
     private final Supplier<Optional<MooseVersion>> localVersion;
+    private final Consumer<ChangelogEntry> observer;
     private final AckService ackService;
     private Optional<ReplicationStream> stream = Optional.empty();
     private Optional<CurrentLog> currentLog = Optional.empty();
@@ -57,7 +60,8 @@ public final class Replicator {
             Network network,
             PeerTable peers,
             EventQueue events,
-            Supplier<Optional<MooseVersion>> localVersion) {
+            Supplier<Optional<MooseVersion>> localVersion,
+            Consumer<ChangelogEntry> observer) {
         this.config = config;
         this.lifecycle = lifecycle;
         this.logFetchClient = logFetchClient;
@@ -66,12 +70,13 @@ public final class Replicator {
         this.peers = peers;
         this.events = events;
         this.localVersion = localVersion;
+        this.observer = observer;
         this.ackService = new AckService(node -> network.linksTo(node).all());
     }
 
     /** Starts a stream with the followed leader, or with the unmanaged mfsmaster if no leader is followed. */
     void start(FailureListener onFailure) throws IOException {
-        var log = new CurrentLog(lifecycle.state().ifFollowing().orElseThrow());
+        var log = new CurrentLog(lifecycle.state().ifFollowing().orElseThrow(), observer);
         var listener = new ReplicationStream.Listener() {
             @Override
             public void onAdvanced() {

@@ -15,6 +15,7 @@ import org.mfsha.agent.cluster.ClusterState;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.StepDown;
+import org.mfsha.agent.cluster.copies.CopyVerifier;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterProcess;
@@ -90,6 +91,7 @@ public final class StandbyController {
     private final ReplicaInputs inputs;
     private final BuildExecutor buildExecutor = new BuildExecutor(buildListener(), BootClock::nanos);
     private final BackgroundSync backgroundSync = new BackgroundSync();
+    private final CopyVerifier copies;
     private final Replicator replicator;
     private final LogPreparation preparation;
 
@@ -126,6 +128,7 @@ public final class StandbyController {
         this.builder = builder;
         this.logFetchClient = logFetchClient;
         this.launcher = host.launcher();
+        this.copies = host.copies();
         this.prepareTakeover = prepareTakeover;
         this.unmanagedMaster = host.unmanagedMaster();
         this.epochUndo = epochUndo;
@@ -145,7 +148,8 @@ public final class StandbyController {
                 network,
                 cluster.peers(),
                 events,
-                () -> builder.runningRelease(lifecycle.state()).map(MasterRelease::version));
+                () -> builder.runningRelease(lifecycle.state()).map(MasterRelease::version),
+                copies::observe);
     }
 
     /**
@@ -214,7 +218,8 @@ public final class StandbyController {
                         .state()
                         .ifHot()
                         .orElseThrow(() -> new IOException("this node no longer has a hot standby"));
-                new TailFetch(logFetchClient, from, upTo).applyTo(standby, () -> generation == fetchGeneration.get());
+                new TailFetch(logFetchClient, from, upTo, copies::observe)
+                        .applyTo(standby, () -> generation == fetchGeneration.get());
                 result = new Event.TailFetched(status());
             } catch (IOException e) {
                 result = new Event.TailFailed(from, Failures.message(e));

@@ -10,6 +10,7 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.replica.StepDownPolicy;
 import org.mfsha.linux.net.AckKey;
+import org.mfsha.moosefs.copies.SuspectCopies;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.recovery.AbsentMounts;
 import org.mfsha.moosefs.wire.AppendReservations;
@@ -46,6 +47,10 @@ public final class Requests {
     /** Fetches what the leader knows about the mounts that have not returned since its takeover. */
     public static final RequestType<Empty, Absences> ABSENT_MOUNTS =
             new RequestType<>("absent-mounts", Empty.class, Absences.class);
+
+    /** Fetches what a candidate knows about the chunk copies that may have lost writes. */
+    public static final RequestType<Empty, Suspects> SUSPECT_COPIES =
+            new RequestType<>("suspect-copies", Empty.class, Suspects.class);
 
     /** Fetches the data of MooseFS's charts, unless the client has its version. The file follows the reply. */
     public static final RequestType<Version, Version> FETCH_CHARTS =
@@ -85,6 +90,7 @@ public final class Requests {
             AWAIT_REPLAY,
             RESERVATIONS,
             ABSENT_MOUNTS,
+            SUSPECT_COPIES,
             FETCH_CHARTS,
             PROBE_CLIENT_PATH,
             PROBE_HOST,
@@ -148,6 +154,9 @@ public final class Requests {
      * @param isFinal whether this leader will never have an absent mount again
      */
     public record Absences(Optional<AbsentMounts> mounts, boolean isFinal) {}
+
+    /** A candidate's knowledge of suspect copies. Unless it is current, it comes from that node's file. */
+    public record Suspects(SuspectCopies.Knowledge knowledge, boolean isCurrent) {}
 
     /** The literal IP addresses of a host, and the TCP ports at which it may respond. */
     public record ProbedHost(List<String> addresses, List<Integer> ports) {}

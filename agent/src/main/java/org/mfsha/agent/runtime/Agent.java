@@ -158,7 +158,10 @@ public final class Agent implements AutoCloseable {
         if (config.cluster().self().kind().hasReplica()) {
             Config current = members.config(); // The membership in the file may be outdated.
             var host = CandidateHost.open(
-                    current, connections, voterState.accepted().records().isEmpty());
+                    current,
+                    connections,
+                    cluster.newCopyVerifier(dataPath),
+                    voterState.accepted().records().isEmpty());
             candidate = Optional.of(new Candidate(current, host, cluster, readiness));
         }
         this.node = candidate.isPresent()

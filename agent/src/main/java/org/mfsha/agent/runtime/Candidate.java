@@ -28,6 +28,7 @@ import org.mfsha.agent.backup.archive.ArchiveService;
 import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.backup.verify.Verifier;
 import org.mfsha.agent.backup.verify.VerifyService;
+import org.mfsha.agent.cluster.copies.CopyVerifier;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Key;
@@ -90,6 +91,7 @@ final class Candidate implements LocalNode {
     private final Verifier verifier;
     private final VerifyService verifyService;
     private final ArchiveService archiveService;
+    private final CopyVerifier copies;
     private final HookService hooks;
     private final HeartbeatBuilder heartbeat;
     private volatile List<StreamServer> requestServers = List.of();
@@ -106,6 +108,7 @@ final class Candidate implements LocalNode {
         this.takeoverCheck = new TakeoverCheck(dataPath);
         this.unmanagedMaster = host.unmanagedMaster();
         this.virtualIp = host.virtualIp();
+        this.copies = host.copies();
         MasterLauncher launcher = host.launcher();
         this.outdatedFiles = new OutdatedFilesMonitor(
                 config.master().dataPath(),
@@ -213,6 +216,7 @@ final class Candidate implements LocalNode {
                 .addStreaming(Requests.PROBE_CLIENT_PATH, (_, replies) -> pathResponder.respondToProbe(replies))
                 .addStreaming(Requests.FETCH_CHARTS, charts::send);
         replica.addHandlers(handlers);
+        copies.addHandlers(handlers, cluster.failed());
         configSync.addHandlers(handlers);
         requestServers = cluster.network().serve(handlers);
     }
@@ -220,6 +224,7 @@ final class Candidate implements LocalNode {
     @Override
     public void startBackgroundTasks() {
         hooks.start();
+        copies.start(cluster.failed());
         takeoverCheck.start(() -> cluster.view().get().leading().isPresent(), cluster.failed());
         Workers.startOptional("charts", Workers.Priority.NORMAL, () -> charts.run(cluster.failed()));
         readiness.start(Optional.of(configSync));

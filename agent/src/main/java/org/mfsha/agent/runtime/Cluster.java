@@ -1,6 +1,7 @@
 package org.mfsha.agent.runtime;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
@@ -16,11 +17,13 @@ import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.cluster.copies.CopyVerifier;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.replication.CandidateHost;
 import org.mfsha.agent.role.ReplicaController;
 import org.mfsha.agent.serving.tasks.LeaderContext;
 import org.mfsha.agent.status.ProblemRegistry;
+import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.Eligibility.Condition;
 
 /**
@@ -63,6 +66,18 @@ record Cluster(
         return new ClusterState(members, peers, health, view, history);
     }
 
+    /** Creates a candidate's check of the copies on chunkservers that may have lost power. */
+    CopyVerifier newCopyVerifier(Path dataPath) {
+        return new CopyVerifier(
+                dataPath,
+                chunkservers,
+                network,
+                () -> members.cluster().peers().stream()
+                        .filter(peer -> peer.kind().hasReplica())
+                        .map(peer -> new NodeId(peer.name()))
+                        .toList());
+    }
+
     /** Creates the owner of a candidate's metadata; see {@link ReplicaController} for the parameters. */
     ReplicaController newReplicaController(Config config, CandidateHost host, Supplier<List<Condition>> hostConditions)
             throws IOException {
@@ -76,7 +91,8 @@ record Cluster(
                 problems,
                 host.launcher(),
                 host.virtualIp(),
-                host.connections());
+                host.connections(),
+                host.copies());
         return new ReplicaController(
                 config, host, state(), network, events, stepDown, problems, failed, leaderContext, hostConditions);
     }

@@ -155,7 +155,7 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
         this.logSegments = new SegmentedChangelog(firstSegment, LOG_SEGMENT_BYTES);
         this.lineage = promoted.lineage();
         this.takeoverEpoch = lineage.epoch();
-        this.leaderLog = new LeaderLog(logSegments);
+        this.leaderLog = new LeaderLog(logSegments, context.copies()::observe);
         var localMaster = new InetSocketAddress(
                 context.launcher().nodeAddress(), virtualIp.endpoint().ports().metaloggers());
         this.tailer = new ChangelogTailer(directory(), localMaster, leaderLog, events::selfChanged);

@@ -467,6 +467,16 @@ public enum ProblemId {
         Remedy: Open port 9422 on the chunkservers to all candidates, and check their disks. Then restart the named
         chunkservers one at a time, so that they report their chunks again.
         """),
+    COPIES_UNVERIFIED(MINOR, SHARED, Guide.PROBLEM_LIST, """
+        The named chunkservers may have lost power, and the leader could not [compare their recently written
+        copies](../internals/power-failures.md) with others. Reads from them can return old data.
+
+        Usual causes: Another chunkserver is down too, or a firewall keeps the leader from port 9422 on a
+        chunkserver.
+
+        Remedy: Start all chunkservers, and open port 9422 on them to all candidates. If the problem stays, restart
+        the named chunkservers one at a time. The leader repairs their copies before they register.
+        """),
     CHUNKSERVER_ADDRESS_MOVES(DATA_AT_RISK, SHARED, Guide.WRONG_DATA, """
         A chunkserver registers with a virtual IP as its address. Clients would send its data to the chunkserver on
         the leader's host, and its own copies would become wrong. mfsha therefore refuses it, and MooseFS treats it

@@ -173,7 +173,14 @@ final class CandidateFixture implements AutoCloseable {
         var unmanaged = new UnmanagedMaster(config);
         this.replica = cluster.newReplicaController(
                 config,
-                new CandidateHost(store, launcher, virtualIp.parts(), knownConnections, unmanaged, new ReplyRecords()),
+                new CandidateHost(
+                        store,
+                        launcher,
+                        virtualIp.parts(),
+                        knownConnections,
+                        unmanaged,
+                        cluster.newCopyVerifier(config.local().dataPath()),
+                        new ReplyRecords()),
                 List::of);
         this.runner = new ActionRunner(
                 _ -> {},

@@ -39,7 +39,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     public static final Path LIBRARY = SynchronousLibrary.FILE.resolveSibling("libmfsha-interposer.so");
 
     /** Must equal {@code CHANNEL_VARIABLE} in {@code native/interposer/shared.h}. */
-    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_8";
+    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_9";
 
     private static final int MAX_EVENTS = 256;
     private static final int EVENT_FIELDS = 4;
@@ -63,6 +63,9 @@ public final class Interposer implements ReplyControl, AutoCloseable {
             SynchronousLibrary.bind("control_allow_early_opens", INT, POINTER, LONG);
     private static final NativeFunction RESTRICT_CHUNKSERVERS =
             SynchronousLibrary.bind("control_restrict_chunkservers", INT, POINTER, POINTER, INT, INT);
+    private static final NativeFunction HOLD_REGISTRATIONS =
+            SynchronousLibrary.bind("control_hold_registrations", INT, POINTER);
+    private static final NativeFunction ADMIT = SynchronousLibrary.bind("control_admit", INT, POINTER, LONG);
     private static final NativeFunction OPEN_LOANS = SynchronousLibrary.bind("control_open_loans", INT, POINTER);
     private static final NativeFunction CONNECT_AS = SynchronousLibrary.bind("control_connect_as", INT, POINTER, LONG);
     private static final NativeFunction LEND = SynchronousLibrary.bind("control_lend", INT, POINTER, LONG, LONG);
@@ -270,6 +273,16 @@ public final class Interposer implements ReplyControl, AutoCloseable {
      */
     public void startRegistrationTurn(long endNanos) {
         callIfOpen(START_TURN, link, endNanos);
+    }
+
+    /** Makes each chunkserver that connects from now on wait for {@link #admit}, before mfsmaster learns of it. */
+    public void holdRegistrations() {
+        callIfOpen(HOLD_REGISTRATIONS, link);
+    }
+
+    /** Lets mfsmaster read a registration that {@link InterposerEvent.RegistrationHeld} has reported. */
+    public void admit(long ticket) {
+        callIfOpen(ADMIT, link, ticket);
     }
 
     /** Sets the start time of MooseFS 4 back, in whole seconds. Has no effect once mfsmaster listens. */

@@ -1,6 +1,7 @@
 package org.mfsha.linux.net;
 
 import java.net.Inet4Address;
+import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /**
@@ -34,6 +35,13 @@ public sealed interface InterposerEvent {
         }
     }
 
+    /**
+     * A chunkserver's registration waits for {@link Interposer#admit}.
+     *
+     * @param announced the address at which it accepts clients, before mfsmaster remaps it
+     */
+    record RegistrationHeld(InetSocketAddress announced, long ticket) implements InterposerEvent {}
+
     /** Decodes a {@code struct event} of {@code native/interposer/shared.h}; empty if its kind is unknown. */
     static Optional<InterposerEvent> of(long kind, long connection, long value, long serial) {
         return switch ((int) kind) {
@@ -41,6 +49,9 @@ public sealed interface InterposerEvent {
             case 2 -> Optional.of(new DeletionFinished(connection, value));
             case 3 -> Optional.of(new RegistrationStopped(connection, value));
             case 4 -> Optional.of(new RegistrationRefused(connection));
+            case 5 ->
+                Optional.of(new RegistrationHeld(
+                        new SocketName((int) (value >>> Character.SIZE), (char) value).toSocketAddress(), serial));
             default -> Optional.empty();
         };
     }

@@ -20,13 +20,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public final class ChunkserverProbe implements AutoCloseable {
     /** CLTOCS_READ: {@code chunk:64 version:32 offset:32 size:32}. */
-    private static final int READ = 200;
+    static final int READ = 200;
 
     /** CSTOCL_READ_DATA, which precedes the status of a successful read. */
-    private static final int READ_DATA = 202;
+    static final int READ_DATA = 202;
 
     /** CSTOCL_READ_STATUS: {@code chunk:64 status:8}. */
-    private static final int READ_STATUS = 201;
+    static final int READ_STATUS = 201;
 
     private static final int IMPOSSIBLE_VERSION = -1;
     private static final int OK = 0;
@@ -213,6 +213,21 @@ public final class ChunkserverProbe implements AutoCloseable {
             in.skip(Math.max(0, in.remaining() - followingBytes));
         }
         return disks;
+    }
+
+    /**
+     * Waits for a reply that needs no disk.
+     *
+     * @throws IOException as for {@link #find}
+     */
+    public void ping(Duration timeout) throws IOException {
+        channel.send(Packet.empty(Packet.GET_VERSION));
+        var _ = channel.expect(Packet.VERSION, timeout);
+    }
+
+    /** Returns the chunkserver's copies, which use this probe's connection. */
+    public ChunkCopies copies() {
+        return new RemoteChunkCopies(channel, REPLY_TIMEOUT);
     }
 
     @Override

@@ -3,6 +3,7 @@ package org.mfsha.agent.replication.state;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.mfsha.agent.master.standby.ReplicaLog;
 import org.mfsha.agent.replication.stream.ReplicationStream;
 import org.mfsha.core.history.Lineage;
@@ -15,9 +16,12 @@ import org.mfsha.moosefs.files.ChangelogFile;
  * meanwhile keeps acknowledging the entries that arrive. Thread-safe.
  */
 public final class CurrentLog implements ReplicaLog {
+    private final Consumer<ChangelogEntry> observer;
     private volatile ReplicaLog log;
 
-    public CurrentLog(ReplicaLog log) {
+    /** @param observer gets each entry that arrives */
+    public CurrentLog(ReplicaLog log, Consumer<ChangelogEntry> observer) {
+        this.observer = observer;
         this.log = log;
     }
 
@@ -39,6 +43,7 @@ public final class CurrentLog implements ReplicaLog {
 
     @Override
     public synchronized ChangelogFile.AppendResult append(ChangelogEntry line) throws IOException {
+        observer.accept(line);
         return log.append(line);
     }
 
@@ -48,6 +53,7 @@ public final class CurrentLog implements ReplicaLog {
      */
     @Override
     public synchronized void appendNext(List<ChangelogEntry> lines) throws IOException {
+        lines.forEach(observer);
         long next = log.nextVersion();
         log.appendNext(
                 lines.getFirst().version() < next

@@ -2,6 +2,7 @@ package org.mfsha.agent.replication.stream;
 
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
@@ -11,8 +12,12 @@ import org.mfsha.core.history.RollbackVersion;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 
-/** Fetches the changelog entries that a campaigning node's standby lacks from a node that has them. */
-public record TailFetch(LogFetchClient client, NodeId from, Position upTo) {
+/**
+ * Fetches the changelog entries that a campaigning node's standby lacks from a node that has them.
+ *
+ * @param observer gets each of these entries
+ */
+public record TailFetch(LogFetchClient client, NodeId from, Position upTo, Consumer<ChangelogEntry> observer) {
     /**
      * Appends entries until the standby reaches the target position or the fetch is abandoned.
      *
@@ -38,7 +43,7 @@ public record TailFetch(LogFetchClient client, NodeId from, Position upTo) {
                 case ChangelogFile.AppendResult.Gap _, ChangelogFile.AppendResult.Diverged _ ->
                     throw new IOException("changelog entry " + line.version() + " from " + from
                             + " does not continue this node's log");
-                default -> {}
+                default -> observer.accept(line);
             }
         }
         Lineage fetched = reply.lineage().fetchedUpTo(upTo);

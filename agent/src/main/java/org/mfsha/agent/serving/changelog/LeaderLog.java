@@ -5,6 +5,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.mfsha.agent.master.standby.ChangelogSink;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
@@ -24,11 +25,13 @@ public final class LeaderLog implements ChangelogSink {
     private static final Logger LOG = System.getLogger(LeaderLog.class.getName());
 
     private final SegmentedChangelog segments;
+    private final Consumer<ChangelogEntry> observer;
     private volatile Optional<String> failure = Optional.empty();
     private volatile long gapBeforeVersion;
 
-    /** Creates the log, which appends to the given segments. */
-    public LeaderLog(SegmentedChangelog segments) {
+    /** Creates the log, which appends to the given segments, and passes each entry to the observer. */
+    public LeaderLog(SegmentedChangelog segments, Consumer<ChangelogEntry> observer) {
+        this.observer = observer;
         this.segments = segments;
     }
 
@@ -39,6 +42,7 @@ public final class LeaderLog implements ChangelogSink {
 
     @Override
     public ChangelogFile.AppendResult append(ChangelogEntry line) throws IOException {
+        observer.accept(line);
         try {
             ChangelogFile.AppendResult outcome = segments.append(line);
             if (outcome instanceof ChangelogFile.AppendResult.Gap(long expected)) {
@@ -56,6 +60,7 @@ public final class LeaderLog implements ChangelogSink {
 
     @Override
     public void appendNext(List<ChangelogEntry> lines) throws IOException {
+        lines.forEach(observer);
         try {
             segments.appendNext(lines);
             failure = Optional.empty();

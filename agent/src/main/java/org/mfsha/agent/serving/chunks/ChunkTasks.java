@@ -1,5 +1,6 @@
 package org.mfsha.agent.serving.chunks;
 
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.mfsha.agent.cluster.ClusterState;
 import org.mfsha.agent.cluster.DeletionProtocol;
+import org.mfsha.agent.cluster.copies.Admission;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.MasterLauncher;
@@ -25,6 +27,8 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.recovery.deletions.DeletionCheck;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.MasterProbe;
 
 /** The leader's tasks that protect chunk copies. The recovery consults them, and they outlast it. Thread-safe. */
 public final class ChunkTasks implements Recovery.ChunkJobs {
@@ -34,6 +38,7 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
     private final UnverifiedChunks unverified;
     private final MovingChunkservers moving;
     private final DeletionProtocol deletions;
+    private final Admission admission;
 
     private ChunkTasks(
             Placeholders placeholders,
@@ -41,13 +46,15 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
             DeletionVerifier verifier,
             UnverifiedChunks unverified,
             MovingChunkservers moving,
-            DeletionProtocol deletions) {
+            DeletionProtocol deletions,
+            Admission admission) {
         this.placeholders = placeholders;
         this.monitor = monitor;
         this.verifier = verifier;
         this.unverified = unverified;
         this.moving = moving;
         this.deletions = deletions;
+        this.admission = admission;
     }
 
     /** Creates the tasks without starting them. The latch is released when this node stops serving. */
@@ -88,12 +95,33 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
                     launcher.allowReplication(promoted.replica().directory());
                     promoted.master().reload();
                 });
-        return new ChunkTasks(placeholders, monitor, verifier, unverified, moving, context.deletions());
+        var admission = new Admission(
+                context.copies(), new AdmittingMaster(promoted.master().interposer(), endpoint), closed);
+        return new ChunkTasks(placeholders, monitor, verifier, unverified, moving, context.deletions(), admission);
+    }
+
+    private record AdmittingMaster(Interposer interposer, MasterEndpoint endpoint) implements Admission.Master {
+        @Override
+        public void admit(long ticket) {
+            interposer.admit(ticket);
+        }
+
+        @Override
+        public boolean hasLease() {
+            return interposer.hasLease(BootClock.nanos());
+        }
+
+        @Override
+        public ChunkserverList chunkservers() throws IOException {
+            try (MasterProbe master = endpoint.probeMaster(ChunkMonitor.REQUEST_TIMEOUT)) {
+                return master.chunkservers();
+            }
+        }
     }
 
     /** Returns the tasks that the leadership must run. */
     public List<Entry> entries(Interposer interposer, Pacing pacing) {
-        var deferrals = new DeferralLoop(interposer, deletions, pacing, moving);
+        var deferrals = new DeferralLoop(interposer, deletions, pacing, moving, admission);
         return List.of(
                 new Entry("deferred-messages", Kind.OPTIONAL, deferrals),
                 new Entry("poll-deletions", Kind.OPTIONAL, verifier),

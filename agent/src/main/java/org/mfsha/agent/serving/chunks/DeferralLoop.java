@@ -6,8 +6,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.DeletionProtocol;
+import org.mfsha.agent.cluster.copies.Admission;
 import org.mfsha.agent.serving.proxy.Pacing;
 import org.mfsha.agent.serving.tasks.LeaderTask;
+import org.mfsha.agent.status.Problem;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.linux.net.InterposerEvent;
@@ -15,16 +17,23 @@ import org.mfsha.moosefs.recovery.deletions.Deletion;
 
 /**
  * Passes the messages to chunkservers that the interposer has deferred to the components that decide when they are
- * sent. Also passes on the registrations that it has refused.
+ * sent. Also passes on the registrations that it has refused or holds.
  */
 final class DeferralLoop implements LeaderTask {
     private final Interposer interposer;
     private final DeletionProtocol deletions;
     private final Pacing pacing;
     private final MovingChunkservers moving;
+    private final Admission admission;
     private boolean hasWaited;
 
-    DeferralLoop(Interposer interposer, DeletionProtocol deletions, Pacing pacing, MovingChunkservers moving) {
+    DeferralLoop(
+            Interposer interposer,
+            DeletionProtocol deletions,
+            Pacing pacing,
+            MovingChunkservers moving,
+            Admission admission) {
+        this.admission = admission;
         this.interposer = interposer;
         this.deletions = deletions;
         this.pacing = pacing;
@@ -67,6 +76,12 @@ final class DeferralLoop implements LeaderTask {
             case InterposerEvent.RegistrationStopped(long connection, long turnEnd) ->
                 pacing.onStopped(connection, turnEnd, BootClock.nanos());
             case InterposerEvent.RegistrationRefused refused -> moving.onRefused(refused.source(), BootClock.nanos());
+            case InterposerEvent.RegistrationHeld held -> admission.onHeld(held.announced(), held.ticket());
         }
+    }
+
+    @Override
+    public List<Problem> problems() {
+        return admission.problems();
     }
 }

@@ -104,6 +104,7 @@ public final class StandbyPromotion {
         standby.enterEpoch(lineage);
         phases.endPhase("enter-epoch");
 
+        standby.master().interposer().holdRegistrations();
         standby.master().serve(lease.expiryNanos());
         lease.onGuardArmed();
         standby.master().awaitVirtualIp(Timeouts.longerInTests(startTimeout));

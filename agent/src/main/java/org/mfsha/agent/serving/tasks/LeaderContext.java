@@ -7,6 +7,7 @@ import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.StepDown;
+import org.mfsha.agent.cluster.copies.CopyVerifier;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.status.ProblemRegistry;
@@ -27,4 +28,5 @@ public record LeaderContext(
         ProblemRegistry problems,
         MasterLauncher launcher,
         VirtualIp virtualIp,
-        KnownConnections connections) {}
+        KnownConnections connections,
+        CopyVerifier copies) {}

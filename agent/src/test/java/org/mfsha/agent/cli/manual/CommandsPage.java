@@ -109,6 +109,7 @@ public final class CommandsPage {
                         "DATA_PATH/skipped-entries",
                         "changelog entries that this node's standby skips (`mfsha skip-entry`)")
                 .item("DATA_PATH/stats.mfs", "the data of MooseFS's charts, as last saved by a serving mfsmaster")
+                .item("DATA_PATH/suspect-copies", "chunk copies that may have lost writes in a power failure")
                 .item("DATA_PATH/verifications.jsonl", "results of `mfsha verify`")
                 .item(
                         "DATA_PATH/run",

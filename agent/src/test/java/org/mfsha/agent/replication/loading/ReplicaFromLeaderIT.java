@@ -165,7 +165,7 @@ final class ReplicaFromLeaderIT {
         long restored = RollbackVersion.after(1);
         AvailableLog log =
                 serving(FIRST.followedBy(new EpochRecord(8, LEADER, restored, EpochRecord.Reason.MASTER_LOST)));
-        var fetch = new TailFetch(client(log, log), LEADER, new Position(8, restored + 5));
+        var fetch = new TailFetch(client(log, log), LEADER, new Position(8, restored + 5), _ -> {});
         host.run(() -> {
             try (Standby built = builder(serving(FIRST), serving(FIRST)).fromLeader(following(FIRST))) {
                 assertThatThrownBy(() -> fetch.applyTo(built, () -> true)).isInstanceOf(IOException.class);

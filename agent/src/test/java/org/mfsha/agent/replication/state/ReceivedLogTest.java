@@ -73,7 +73,7 @@ final class ReceivedLogTest {
 
     @Test
     void streamContinuesInAReplacementThatIsAheadButDoesNotLabelItsDivergedEntries() throws IOException {
-        var current = new CurrentLog(ReceivedLog.continuing(scan(), 17, store).orElseThrow());
+        var current = new CurrentLog(ReceivedLog.continuing(scan(), 17, store).orElseThrow(), _ -> {});
         Files.delete(store.leaderLog(7));
         replica = ArchiveFixtures.writeReplica(store.nextReplicaDir(), SEVEN, 10, 18);
         ReceivedLog replacement =

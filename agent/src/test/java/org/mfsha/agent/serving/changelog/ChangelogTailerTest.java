@@ -102,7 +102,7 @@ final class ChangelogTailerTest {
 
     private ChangelogTailer start() {
         var address = new InetSocketAddress(master.getInetAddress(), master.getLocalPort());
-        var tailer = new ChangelogTailer(directory, address, new LeaderLog(leaderLog), advanced::release);
+        var tailer = new ChangelogTailer(directory, address, new LeaderLog(leaderLog, _ -> {}), advanced::release);
         var entry = new Leadership.Entry("changelog-tailer", Leadership.Kind.ESSENTIAL, tailer);
         new Leadership(new CountDownLatch(1), List.of(entry), List.of()).start();
         return tailer;

@@ -22,7 +22,7 @@ final class LeaderLogTest {
     @Test
     void continuesAfterGapAndReportsItUntilOlderEntriesAreDropped() throws IOException {
         try (SegmentedChangelog changelog = openChangelog(directory.resolve("epoch-000003.mfs"))) {
-            var leaderLog = new LeaderLog(changelog);
+            var leaderLog = new LeaderLog(changelog, _ -> {});
             assertThat(leaderLog.append(entry(10))).isEqualTo(APPENDED);
             assertThat(leaderLog.problem()).isEmpty();
 
@@ -43,7 +43,7 @@ final class LeaderLogTest {
     void reportsWriteFailureAsProblem() throws IOException {
         SegmentedChangelog changelog = openChangelog(directory.resolve("epoch-000003.mfs"));
         changelog.close();
-        var leaderLog = new LeaderLog(changelog);
+        var leaderLog = new LeaderLog(changelog, _ -> {});
 
         assertThatThrownBy(() -> leaderLog.append(entry(10))).isInstanceOf(IOException.class);
 

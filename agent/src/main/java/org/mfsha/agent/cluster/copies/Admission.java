@@ -1,0 +1,238 @@
+package org.mfsha.agent.cluster.copies;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.copies.CopyCheck.Outcome;
+import org.mfsha.moosefs.copies.SuspectCopies;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.ChunkserverProbe;
+import org.mfsha.moosefs.wire.MooseConstants;
+
+/**
+ * Lets a chunkserver register with this leader's mfsmaster when its suspect copies have been checked and repaired. One
+ * that has kept running waits only for a round trip. Thread-safe.
+ *
+ * <p>A chunkserver that cannot be checked is admitted all the same, because its other chunks may have no further copy.
+ */
+public final class Admission {
+    private static final Logger LOG = System.getLogger(Admission.class.getName());
+    private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
+    private static final Duration HANDOFF_TIMEOUT = Duration.ofSeconds(5);
+
+    /** The time for which the checks may fail without any progress, for example because of a firewall. */
+    private static final Duration MAX_FAILURE_TIME = MooseConstants.SILENCE_TIMEOUT;
+
+    /** Covers the scan of large disks, which a chunkserver needs after a power failure. */
+    private static final Duration MAX_HOLD = Duration.ofHours(1);
+
+    /** The leader's mfsmaster. */
+    public interface Master {
+        /** Lets mfsmaster read the registration with this ticket. */
+        void admit(long ticket);
+
+        /** Returns whether no other mfsmaster can be serving. */
+        boolean hasLease();
+
+        ChunkserverList chunkservers() throws IOException;
+    }
+
+    private final CopyVerifier verifier;
+    private final SuspectCopies suspects;
+    private final Master master;
+    private final CountDownLatch closed;
+
+    /** The chunkservers that were last admitted without a check. */
+    private final Set<String> unchecked = ConcurrentHashMap.newKeySet();
+
+    /** The latest ticket of each chunkserver that waits. It has closed the connections of its earlier ones. */
+    @GuardedBy("this")
+    private final Map<String, Long> tickets = new HashMap<>();
+
+    /** @param closed released when the node stops serving */
+    public Admission(CopyVerifier verifier, Master master, CountDownLatch closed) {
+        this.verifier = verifier;
+        this.suspects = verifier.suspects();
+        this.master = master;
+        this.closed = closed;
+    }
+
+    /** Handles a registration that the interposer holds. Does not block. */
+    public synchronized void onHeld(InetSocketAddress announced, long ticket) {
+        String server = verifier.known().endpointOf(announced);
+        if (tickets.put(server, ticket) == null) {
+            Workers.startVirtual("admit-chunkserver", () -> run(server));
+        }
+    }
+
+    private void run(String server) throws InterruptedException {
+        verifier.setHeld(server, true);
+        var hold = new Hold(server);
+        long ticket;
+        do {
+            ticket = ticketOf(server);
+            var _ = verifier.handoff().awaitLoaded(HANDOFF_TIMEOUT);
+            if (suspects.servers().contains(server)) {
+                hold.await();
+            }
+        } while (!admitIfLatest(server, ticket));
+        hold.log();
+    }
+
+    private synchronized long ticketOf(String server) {
+        return tickets.getOrDefault(server, 0L);
+    }
+
+    /** A later connection can be that of another process, so it needs a new check. */
+    private synchronized boolean admitIfLatest(String server, long ticket) {
+        if (!tickets.remove(server, ticket)) {
+            return false;
+        }
+        verifier.setHeld(server, false);
+        if (closed.getCount() > 0) {
+            master.admit(ticket);
+        }
+        return true;
+    }
+
+    /** Returns a problem for the connected chunkservers whose suspect copies could not be verified. */
+    public List<Problem> problems() {
+        List<String> servers = verifier.known().all().stream()
+                .filter(Chunkserver::connected)
+                .map(Chunkserver::endpoint)
+                .filter(server -> verifier.unverified(server) > 0
+                        || (suspects.count(server) > 0
+                                && unchecked.contains(server)
+                                && !verifier.watch(server).isConnected()))
+                .toList();
+        return servers.isEmpty() && !suspects.isFull()
+                ? List.of()
+                : List.of(ProblemId.COPIES_UNVERIFIED.problem(
+                        Problem.CLUSTER,
+                        (servers.isEmpty() ? "too many copies" : "copies on " + String.join(", ", servers))
+                                + " may have lost writes in a power failure, and could not be verified",
+                        "start all chunkservers, and let the candidates connect to them; if this stays, restart the"
+                                + " named ones"));
+    }
+
+    /** The wait of one chunkserver. Used by one thread. */
+    private final class Hold {
+        private final String server;
+        private final long startedAt = BootClock.nanos();
+        private final Map<Long, Outcome> outcomes = new HashMap<>();
+        private long progressAt = startedAt;
+        private boolean isAnnounced;
+
+        Hold(String server) {
+            this.server = server;
+        }
+
+        void await() throws InterruptedException {
+            do {
+                String obstacle;
+                try {
+                    if (advance()) {
+                        unchecked.remove(server);
+                        return;
+                    }
+                    obstacle = "its copies could not be checked in time";
+                } catch (IOException e) {
+                    obstacle = Failures.message(e);
+                }
+                long now = BootClock.nanos();
+                if (now - progressAt > MAX_FAILURE_TIME.toNanos() || now - startedAt > MAX_HOLD.toNanos()) {
+                    LOG.log(
+                            Level.WARNING,
+                            "admitting chunkserver {0} without a check of its copies: {1}",
+                            server,
+                            obstacle);
+                    unchecked.add(server);
+                    return;
+                }
+            } while (!closed.await(RETRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
+        }
+
+        /** Does the next step, and returns whether the chunkserver may register. */
+        private boolean advance() throws IOException, InterruptedException {
+            Watch watch = verifier.watch(server);
+            if (!watch.confirm()) {
+                if (remaining().isEmpty()) {
+                    return true;
+                }
+                throw new IOException("it does not answer on its port for clients");
+            }
+            if (suspects.count(server) == 0) {
+                return true;
+            }
+            List<Chunkserver> listed = master.chunkservers().servers();
+            verifier.contact(listed.stream().map(Chunkserver::endpoint).toList());
+            List<Long> chunks = remaining();
+            if (chunks.isEmpty()) {
+                return true;
+            }
+            if (!isAnnounced) {
+                isAnnounced = true;
+                LOG.log(
+                        Level.INFO,
+                        "chunkserver {0} may have lost writes to {1} chunks; checking them before it registers",
+                        server,
+                        chunks.size());
+            }
+            if (isScanning(watch)
+                    || listed.stream()
+                            .anyMatch(
+                                    each -> each.connected() && each.endpoint().equals(server))) {
+                progressAt = BootClock.nanos(); // mfsmaster closes the previous connection after its timeout.
+                return false;
+            }
+            Map<Long, Outcome> found = verifier.pass(server, chunks, master::hasLease);
+            found.forEach((chunk, outcome) ->
+                    outcomes.merge(chunk, outcome, (old, last) -> old == Outcome.REPAIRED ? old : last));
+            progressAt = found.isEmpty() ? progressAt : BootClock.nanos();
+            return remaining().isEmpty();
+        }
+
+        /** A chunk without a possible source is left to the background, because waiting for it would not help. */
+        private List<Long> remaining() {
+            return suspects.chunksOn(server).stream()
+                    .filter(chunk -> outcomes.getOrDefault(chunk, Outcome.BUSY) == Outcome.BUSY)
+                    .filter(suspects::mayHaveSource)
+                    .toList();
+        }
+
+        private boolean isScanning(Watch watch) throws IOException {
+            try (ChunkserverProbe probe = watch.connect()) {
+                return probe.disks() == ChunkserverProbe.Disks.SCANNING;
+            }
+        }
+
+        void log() {
+            if (isAnnounced) {
+                LOG.log(
+                        Level.INFO,
+                        "admitted chunkserver {0} after {1} ms: checked {2} chunks, repaired {3} copies",
+                        server,
+                        TimeUnit.NANOSECONDS.toMillis(BootClock.nanos() - startedAt),
+                        outcomes.size(),
+                        Collections.frequency(outcomes.values(), Outcome.REPAIRED));
+            }
+        }
+    }
+}

@@ -1,0 +1,201 @@
+package org.mfsha.agent.cluster.copies;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.KnownChunkservers;
+import org.mfsha.agent.requests.RequestHandlers;
+import org.mfsha.agent.requests.Requester;
+import org.mfsha.agent.requests.Requests;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.core.NodeId;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.copies.CopyCheck;
+import org.mfsha.moosefs.copies.CopyCheck.Outcome;
+import org.mfsha.moosefs.copies.SuspectCopies;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogOperation;
+import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.files.ParsedEntry;
+import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+
+/**
+ * Maintains a candidate's {@link SuspectCopies} in every role: follows the changelog, watches the chunkservers, and
+ * checks their suspect copies in the background. Thread-safe.
+ */
+public final class CopyVerifier {
+    static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    private static final Logger LOG = System.getLogger(CopyVerifier.class.getName());
+
+    /**
+     * While copies stay suspect and the same number of chunkservers answers, the pause between two passes doubles up to
+     * this many intervals. From then on, these copies are reported.
+     */
+    private static final int MAX_PAUSE_ROUNDS = 16;
+
+    private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(10);
+
+    private final KnownChunkservers known;
+    private final SuspectCopies suspects = new SuspectCopies();
+    private final CopyCheck check = new CopyCheck(suspects);
+    private final Handoff handoff;
+    private final Map<String, Watch> watches = new ConcurrentHashMap<>();
+    private final Set<String> followed = ConcurrentHashMap.newKeySet();
+    private final Set<String> held = ConcurrentHashMap.newKeySet();
+    private final Map<String, Long> unverified = new ConcurrentHashMap<>();
+    private final long startedAt = BootClock.nanos();
+
+    /** @param peers supplies the other nodes that have a replica */
+    public CopyVerifier(Path dataPath, KnownChunkservers known, Requester requester, Supplier<List<NodeId>> peers) {
+        this.known = known;
+        this.handoff = new Handoff(suspects, SuspectFile.in(dataPath), requester, peers);
+    }
+
+    /** Registers the handler of {@link Requests#SUSPECT_COPIES}. The latch ends its waits. */
+    public void addHandlers(RequestHandlers handlers, CountDownLatch stop) {
+        handlers.addSlow(Requests.SUSPECT_COPIES, REPLY_TIMEOUT, _ -> handoff.reply(stop));
+    }
+
+    /** Starts the threads, which run until the latch is released. */
+    public void start(CountDownLatch stop) {
+        Workers.startVirtual("suspect-copies", () -> handoff.run(stop));
+        Workers.startPeriodic("watch-chunkservers", INTERVAL, stop, () -> Workers.runOptional(() -> update(stop)));
+    }
+
+    /** Records an entry of the leader's changelog, unless it neither starts nor ends a write. Does not block. */
+    public void observe(ChangelogEntry entry) {
+        ChangelogOperation operation = entry.operation().orElse(ChangelogOperation.IDLE);
+        boolean locks = operation == ChangelogOperation.WRITE || operation == ChangelogOperation.TRUNC;
+        if (!locks && operation != ChangelogOperation.UNLOCK) {
+            return;
+        }
+        try {
+            ParsedEntry parsed = ParsedEntry.parse(entry);
+            long now = BootClock.nanos();
+            long ageSeconds = Math.max(0, Instant.now().getEpochSecond() - parsed.timestampSeconds() - 1);
+            long loggedAt = now - TimeUnit.SECONDS.toNanos(ageSeconds);
+            // Only another agent knows which hosts have kept running since an earlier write. The second condition
+            // limits the effect of a wrong clock.
+            if (loggedAt >= startedAt || now - startedAt > SuspectCopies.WRITEBACK_TIME.toNanos()) {
+                suspects.written(locks ? parsed.numericResult() : parsed.number(0), locks, loggedAt, now);
+            }
+        } catch (MetadataException e) {
+            LOG.log(Level.DEBUG, "could not read a write: {0}", e.getMessage()); // The standby reports such an entry.
+        }
+    }
+
+    private void update(CountDownLatch stop) {
+        long now = BootClock.nanos();
+        List<Chunkserver> list = known.all();
+        Set<String> listed = list.stream().map(Chunkserver::endpoint).collect(Collectors.toSet());
+        for (Chunkserver server : list) {
+            suspects.listed(server.endpoint(), !server.connected(), now);
+        }
+        suspects.expire(now);
+        for (String server : suspects.servers()) {
+            if (!list.isEmpty() && !listed.contains(server) && !watch(server).isConnected()) {
+                followed.remove(server);
+                watches.remove(server);
+                suspects.forget(server);
+            } else {
+                follow(server, stop);
+            }
+        }
+        list.stream().filter(Chunkserver::connected).forEach(server -> follow(server.endpoint(), stop));
+    }
+
+    private void follow(String server, CountDownLatch stop) {
+        if (followed.add(server)) {
+            Watch watch = watch(server);
+            BooleanSupplier isCurrent = () -> watch.equals(watches.get(server));
+            Workers.startVirtual("watch-chunkserver", () -> {
+                do {
+                    var _ = watch.confirm();
+                } while (!stop.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS) && isCurrent.getAsBoolean());
+                watch.close();
+            });
+            Workers.startVirtual("verify-chunkserver", () -> verifyInBackground(server, isCurrent, stop));
+        }
+    }
+
+    private void verifyInBackground(String server, BooleanSupplier isCurrent, CountDownLatch stop)
+            throws InterruptedException {
+        int rounds = 0;
+        long answering = 0;
+        while (!stop.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS) && isCurrent.getAsBoolean()) {
+            long before = answering;
+            answering = watches.values().stream().filter(Watch::isConnected).count();
+            boolean isDue = watch(server).isConnected() && !held.contains(server) && suspects.count(server) > 0;
+            if (!isDue || answering != before) {
+                rounds = 0;
+                unverified.remove(server);
+            }
+            if (isDue && (Integer.bitCount(++rounds) == 1 || rounds % MAX_PAUSE_ROUNDS == 0)) {
+                List<Long> chunks = suspects.chunksOn(server);
+                Map<Long, Outcome> outcomes = pass(server, chunks, () -> false);
+                long left = chunks.stream()
+                        .filter(chunk -> outcomes.getOrDefault(chunk, Outcome.UNVERIFIED) == Outcome.UNVERIFIED)
+                        .count();
+                unverified.put(server, rounds < MAX_PAUSE_ROUNDS ? 0 : left);
+            }
+        }
+    }
+
+    /** Contacts those of the chunkservers that this agent has not tried yet, because it has just started. */
+    void contact(List<String> servers) throws InterruptedException {
+        List<Thread> attempts = new ArrayList<>();
+        for (String server : servers) {
+            Watch watch = watch(server);
+            if (!watch.wasTried()) {
+                attempts.add(Workers.startVirtual("contact-chunkserver", watch::confirm));
+            }
+        }
+        for (Thread attempt : attempts) {
+            attempt.join(); // Each has a timeout.
+        }
+    }
+
+    Map<Long, Outcome> pass(String server, List<Long> chunks, BooleanSupplier isUnregistered)
+            throws InterruptedException {
+        return new Pass(server, check, this::watch, isUnregistered).run(chunks);
+    }
+
+    /** Returns the number of copies on a chunkserver that the last pass in the background could not verify. */
+    long unverified(String server) {
+        return Math.min(unverified.getOrDefault(server, 0L), suspects.count(server));
+    }
+
+    /** Sets whether the {@link Admission} checks a chunkserver, so that no pass in the background is needed. */
+    void setHeld(String server, boolean isHeld) {
+        var _ = isHeld ? held.add(server) : held.remove(server);
+    }
+
+    Watch watch(String server) {
+        return watches.computeIfAbsent(server, _ -> new Watch(server, known, suspects));
+    }
+
+    SuspectCopies suspects() {
+        return suspects;
+    }
+
+    Handoff handoff() {
+        return handoff;
+    }
+
+    KnownChunkservers known() {
+        return known;
+    }
+}

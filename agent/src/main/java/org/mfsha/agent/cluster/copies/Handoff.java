@@ -1,0 +1,125 @@
+package org.mfsha.agent.cluster.copies;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.mfsha.agent.requests.Requester;
+import org.mfsha.agent.requests.Requests;
+import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.core.NodeId;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.copies.SuspectCopies;
+import org.mfsha.moosefs.copies.SuspectCopies.Knowledge;
+
+/**
+ * Passes the knowledge about suspect copies to an agent that starts: from the agents that have kept running, or else
+ * from the files of all. Thread-safe.
+ */
+final class Handoff {
+    private static final Logger LOG = System.getLogger(Handoff.class.getName());
+    private static final Duration SAVE_INTERVAL = Duration.ofSeconds(2);
+
+    /** A chunkserver that has not answered by then is reported as if it had been interrupted. */
+    private static final Duration CONFIRMATION_TIME = CopyVerifier.INTERVAL.multipliedBy(2);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+
+    /** A peer that could not be reached at first may still have been running all the time. */
+    private static final int ATTEMPTS = 15;
+
+    private final SuspectCopies suspects;
+    private final SuspectFile file;
+    private final Requester requester;
+    private final Supplier<List<NodeId>> peers;
+    private final CountDownLatch loaded = new CountDownLatch(1);
+
+    Handoff(SuspectCopies suspects, SuspectFile file, Requester requester, Supplier<List<NodeId>> peers) {
+        this.suspects = suspects;
+        this.file = file;
+        this.requester = requester;
+        this.peers = peers;
+    }
+
+    /** Obtains the knowledge, and then keeps the file current until the latch is released. */
+    void run(CountDownLatch stop) throws InterruptedException {
+        boolean hasKnowledge = fetch(true);
+        loaded.countDown();
+        long saved = -1;
+        for (int attempt = 1; !stop.await(SAVE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS); attempt++) {
+            hasKnowledge = hasKnowledge || attempt >= ATTEMPTS || fetch(false);
+            long revision = suspects.revision();
+            try {
+                if (revision != saved) {
+                    file.write(suspects.toStore());
+                    saved = revision;
+                }
+            } catch (IOException e) {
+                // The disk monitor reports a disk that cannot be written.
+                LOG.log(Level.DEBUG, "could not store the suspect copies: {0}", e.getMessage());
+            }
+        }
+    }
+
+    /** Waits until the first attempt to obtain the knowledge has ended, or until the time has passed. */
+    boolean awaitLoaded(Duration timeout) throws InterruptedException {
+        return loaded.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /** Returns whether a running agent has replied. Its knowledge is better than that of any file. */
+    private boolean fetch(boolean usesFiles) throws InterruptedException {
+        Queue<Requests.Suspects> replies = new ConcurrentLinkedQueue<>();
+        List<Thread> threads = new ArrayList<>();
+        for (NodeId peer : peers.get()) {
+            threads.add(Workers.startVirtual("fetch-suspect-copies", () -> {
+                try {
+                    replies.add(requester.call(peer, Requests.SUSPECT_COPIES, Requests.EMPTY));
+                } catch (IOException e) {
+                    LOG.log(Level.DEBUG, "could not fetch the suspect copies from {0}: {1}", peer, e.getMessage());
+                }
+            }));
+        }
+        for (Thread thread : threads) {
+            thread.join(); // Each request has a timeout.
+        }
+        boolean hasCurrent = replies.stream().anyMatch(Requests.Suspects::isCurrent);
+        if (usesFiles && !hasCurrent) {
+            replies.add(stored());
+        }
+        replies.stream()
+                .filter(reply -> reply.isCurrent() || (usesFiles && !hasCurrent))
+                .forEach(reply -> suspects.merge(reply.knowledge(), BootClock.nanos()));
+        return hasCurrent;
+    }
+
+    private Requests.Suspects stored() {
+        try {
+            return new Requests.Suspects(Knowledge.stored(file.read()), false);
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not read the suspect chunk copies: {0}", Failures.message(e));
+            return new Requests.Suspects(Knowledge.stored(List.of()), false);
+        }
+    }
+
+    /** Replies to {@link Requests#SUSPECT_COPIES}, when it is known which chunkservers still answer. */
+    Requests.Suspects reply(CountDownLatch stop) throws InterruptedException {
+        if (loaded.getCount() > 0) {
+            return stored();
+        }
+        long askedAt = BootClock.nanos();
+        while (!suspects.silentSince(askedAt).isEmpty() && BootClock.nanos() - askedAt < CONFIRMATION_TIME.toNanos()) {
+            if (stop.await(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) { // The watches report no event.
+                break;
+            }
+        }
+        return new Requests.Suspects(suspects.knowledge(askedAt, BootClock.nanos()), true);
+    }
+}

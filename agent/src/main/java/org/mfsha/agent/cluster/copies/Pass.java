@@ -1,0 +1,137 @@
+package org.mfsha.agent.cluster.copies;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.copies.CopyCheck;
+import org.mfsha.moosefs.copies.CopyCheck.Outcome;
+import org.mfsha.moosefs.wire.ChunkCopies;
+import org.mfsha.moosefs.wire.ChunkserverProbe;
+
+/** Checks some suspect copies of one chunkserver once, several at a time. */
+final class Pass {
+    private static final Logger LOG = System.getLogger(Pass.class.getName());
+
+    /** Each has its own connections. More would take the disks from the clients. */
+    private static final int WORKERS = 4;
+
+    /** After this many failures in a row, a worker gives up. Each can have taken a timeout. */
+    private static final int MAX_FAILURES = 3;
+
+    private final String server;
+    private final CopyCheck check;
+    private final Function<String, Watch> watches;
+    private final BooleanSupplier isUnregistered;
+    private final Map<Long, Outcome> outcomes = new ConcurrentHashMap<>();
+    private final AtomicInteger reportedFailures = new AtomicInteger();
+
+    /** @param isUnregistered see {@link CopyCheck.Site#isUnregistered} */
+    Pass(String server, CopyCheck check, Function<String, Watch> watches, BooleanSupplier isUnregistered) {
+        this.server = server;
+        this.check = check;
+        this.watches = watches;
+        this.isUnregistered = isUnregistered;
+    }
+
+    /** Returns the outcomes by chunk. A chunk has none if a chunkserver has failed. */
+    Map<Long, Outcome> run(List<Long> chunks) throws InterruptedException {
+        Queue<Long> queue = new ConcurrentLinkedQueue<>(chunks);
+        List<Thread> workers = new ArrayList<>();
+        while (workers.size() < Math.min(WORKERS, chunks.size())) {
+            workers.add(Workers.startVirtual("check-copies", () -> work(queue)));
+        }
+        for (Thread worker : workers) {
+            worker.join(); // Each request has a timeout.
+        }
+        return outcomes;
+    }
+
+    private void work(Queue<Long> queue) {
+        var site = new Connections();
+        int failures = 0;
+        try {
+            for (Long chunk = queue.poll(); chunk != null && failures < MAX_FAILURES; chunk = queue.poll()) {
+                try {
+                    record(chunk, check.check(server, chunk, site));
+                    failures = 0;
+                } catch (IOException e) {
+                    LOG.log(
+                            reportedFailures.getAndIncrement() == 0 ? Level.INFO : Level.DEBUG,
+                            "could not check a copy on chunkserver {0}: {1}",
+                            server,
+                            Failures.message(e));
+                    failures++;
+                    site.close();
+                }
+            }
+        } finally {
+            site.close();
+        }
+    }
+
+    private void record(long chunk, Outcome outcome) {
+        outcomes.put(chunk, outcome);
+        if (outcome == Outcome.UNDECIDABLE) {
+            LOG.log(
+                    Level.WARNING,
+                    "the copies of chunk {0} differ, and all their hosts may have lost power; restore or rewrite its"
+                            + " file",
+                    "%016X".formatted(chunk));
+        }
+    }
+
+    /** The connections of one worker. */
+    private final class Connections implements CopyCheck.Site {
+        private final List<ChunkserverProbe> probes = new ArrayList<>();
+        private final Map<String, Optional<ChunkCopies>> opened = new HashMap<>();
+
+        @Override
+        public Optional<ChunkCopies> open(String name) throws IOException {
+            if (!opened.containsKey(name)) {
+                opened.put(name, connect(watches.apply(name)));
+            }
+            return opened.getOrDefault(name, Optional.empty());
+        }
+
+        private Optional<ChunkCopies> connect(Watch watch) throws IOException {
+            if (!watch.isConnected()) {
+                return Optional.empty();
+            }
+            ChunkserverProbe probe = watch.connect();
+            probes.add(probe);
+            return watch.confirm() && probe.disks() == ChunkserverProbe.Disks.READY
+                    ? Optional.of(probe.copies())
+                    : Optional.empty();
+        }
+
+        @Override
+        public boolean isUnregistered() {
+            return isUnregistered.getAsBoolean();
+        }
+
+        @Override
+        public long now() {
+            return BootClock.nanos();
+        }
+
+        void close() {
+            probes.forEach(Watch::close);
+            probes.clear();
+            opened.clear();
+        }
+    }
+}
