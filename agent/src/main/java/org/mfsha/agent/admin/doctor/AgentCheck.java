@@ -71,8 +71,8 @@ public record AgentCheck(Optional<Status> status, String error, boolean hasRunBe
                 .ifPresent(takeover -> findings.add(ProblemId.COLD_START.problem(
                         Problem.CLUSTER,
                         "the cluster started after a power failure or crash, at " + takeover.startedAt(),
-                        "the last changes may be lost, and so may 30 s of file contents if chunkservers without"
-                                + " HDD_FSYNC_BEFORE_CLOSE = 1 lost power too",
+                        "the last changes may be lost, and so may 30 s of file contents if the chunkservers lost"
+                                + " power too",
                         "check the files that were being written")));
         findings.addAll(status.problems());
         return findings;

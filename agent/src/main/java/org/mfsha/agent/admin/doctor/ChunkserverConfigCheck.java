@@ -103,7 +103,7 @@ public record ChunkserverConfigCheck(
             findings.add(ProblemId.CHUNKSERVER_FSYNC.local(
                     cfg + " does not enable " + FSYNC_KEY,
                     "if all chunkservers lose power together, data from the last 30 s is lost, even after an fsync",
-                    "unless they have a UPS, set " + FSYNC_KEY + " = 1 on every chunkserver, then run "
+                    "only a UPS prevents that; to lose less, set " + FSYNC_KEY + " = 1 on every chunkserver, then run "
                             + "`mfschunkserver reload`"));
         }
         if (!hasStableSourceAddress) {
