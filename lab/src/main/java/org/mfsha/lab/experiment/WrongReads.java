@@ -7,7 +7,6 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -210,8 +209,8 @@ public final class WrongReads extends Experiment {
                 var mixed = jobSets.contains(JobSet.MIXED)
                         ? new MixedRound(lab, host, number, seed + number, jobs, guest)
                         : null) {
-            List<ModelWorkload> models =
-                    Stream.of(local, clients).filter(Objects::nonNull).toList();
+            List<ModelWorkload> models = Stream.concat(Stream.ofNullable(local), Stream.ofNullable(clients))
+                    .toList();
             if (!models.isEmpty()) {
                 models.getFirst().awaitWork(WORK_BEFORE, TIMEOUT);
             }

@@ -1,0 +1,66 @@
+package org.mfsha.lab.experiment;
+
+import static java.util.function.Predicate.not;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.mfsha.lab.Lab;
+import org.mfsha.lab.Layout;
+import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.RequiresLab;
+import org.mfsha.lab.SmallSite;
+import org.mfsha.lab.experiment.Topology.Role;
+import org.mfsha.lab.fixture.Cluster;
+import org.mfsha.lab.fixture.SmallCluster;
+import org.mfsha.lab.load.MixedJobs;
+
+/** Runs unrelated jobs on the mounts of a trio's hosts, and checks their results through a new mount. */
+@Tag("moosefs")
+@RequiresLab
+@Timeout(400)
+class MixedJobsLabTest {
+    /** Longer than the time for which appends wait for an absent mount. */
+    private static final Duration MAX_ABSENCE = Duration.ofSeconds(20);
+
+    @Tag("guarantee")
+    @Test
+    void survivingHostsKeepCorrectDataAfterAHostLossAndACrash() throws Exception {
+        var spec = Cluster.spec().withHosts(Layout.TRIO.candidates(), 0, 0, 2);
+        try (var trio = SmallCluster.start(spec, new SmallSite(2, 1, false, false, 0), List.of())) {
+            runThrough(trio.lab(), 1, Fault.powerLoss(Role.LEADER));
+            runThrough(trio.lab(), 2, Fault.kill(Role.LEADER, ProcessSelector.MFSMASTER));
+        }
+    }
+
+    private static void runThrough(Lab lab, int number, Fault fault) throws Exception {
+        Topology topology = Topology.awaitSteadyState(lab, Cluster.TIMEOUT);
+        long seed = ThreadLocalRandom.current().nextLong();
+        var survivors = new JobRecorder();
+        try (var round = new MixedRound(lab, topology.leader(), number, seed, survivors, _ -> {})) {
+            lab.awaitSynchronous(Cluster.TIMEOUT);
+            fault.inject().apply(topology);
+            lab.awaitLeader(topology.epoch(), Cluster.TIMEOUT);
+            round.awaitResumption(MAX_ABSENCE);
+            fault.revert().apply(topology);
+            MixedJobs.Report report = round.verify();
+
+            String context = Cluster.SAFETY_VIOLATION + "; " + fault + "; seed " + seed;
+            // The guarantee covers readers that lock or reopen (docs/internals/rare-cases.md, "A file that stays
+            // open").
+            assertThat(report.models().violations().stream().filter(not(MixedJobs::isStaleOpenFile)))
+                    .as(context)
+                    .isEmpty();
+            assertThat(MixedRound.violations(report)).as(context).isEmpty();
+            assertThat(survivors.take().withoutInterruptedSnapshots().errors())
+                    .as("errors after %s", fault)
+                    .isEmpty();
+            assertThat(report.rows().committed()).isPositive();
+            assertThat(report.lines().acknowledged()).isPositive();
+        }
+    }
+}
