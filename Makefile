@@ -6,7 +6,7 @@ SHELL := /bin/bash
 # Prerequisites run in the order in which they are listed.
 .NOTPARALLEL:
 
-MVN       := mvn -B
+MVN       := scripts/mvn -B
 HOME_DIR  := build/mfsha
 COMPRESSION ?= xz
 DEB       := build/packages/$(COMPRESSION)

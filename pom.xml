@@ -32,12 +32,12 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <picocli.version>4.7.7</picocli.version>
-    <jackson.version>3.2.1</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <archunit.version>1.5.0</archunit.version>
-    <awaitility.version>4.4.0</awaitility.version>
-    <errorprone.version>2.52.0</errorprone.version>
+    <archunit.version>1.5.1</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
     <jazzer.version>0.30.0</jazzer.version>
@@ -50,6 +50,8 @@
     <!-- Each module sets its own floors. -->
     <mfsha.coverage.lines>1</mfsha.coverage.lines>
     <mfsha.coverage.branches>1</mfsha.coverage.branches>
+    <!-- This check asks for Guava's immutable types, which mfsha does not use. -->
+    <mfsha.errorprone>-Xep:MixedMutabilityReturnType:OFF</mfsha.errorprone>
     <!-- picocli assigns the annotated fields. -->
     <mfsha.nullaway>-XepOpt:NullAway:AnnotatedPackages=org.mfsha -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.*</mfsha.nullaway>
     <mfsha.spotless.goal>apply</mfsha.spotless.goal>
@@ -150,7 +152,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
@@ -165,7 +167,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
@@ -232,7 +234,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.8.0</version>
         <inherited>false</inherited>
         <executions>
           <execution>
@@ -245,7 +247,7 @@
                   <version>25</version>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>3.8</version>
+                  <version>3.10</version>
                 </requireMavenVersion>
               </rules>
             </configuration>
@@ -266,7 +268,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>@{jacoco.argLine} ${mfsha.test.argLine}</argLine>
           <!-- The unit tests, which need neither root nor MooseFS. The profile "integration" adds the others. -->
@@ -320,7 +322,7 @@
                 <id>default-compile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne ${mfsha.nullaway}</arg>
+                    <arg>-Xplugin:ErrorProne ${mfsha.errorprone} ${mfsha.nullaway}</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
@@ -328,7 +330,7 @@
                 <id>default-testCompile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF</arg>
+                    <arg>-Xplugin:ErrorProne ${mfsha.errorprone} -Xep:NullAway:OFF</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
@@ -337,7 +339,7 @@
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
-            <version>3.11.0</version>
+            <version>3.12.0</version>
             <configuration>
               <java>
                 <palantirJavaFormat>

@@ -104,7 +104,7 @@ class Step:
         command = ["scripts/moosefs", release] if release else []
         # Unlike `test`, the phase `package` compiles against the same jars as `make build`, so Maven need not compile
         # everything again. One module runs at a time, so that no test competes with two clusters for the CPU.
-        command += ["mvn", "-B", "--fail-at-end", phase, *arguments]
+        command += ["scripts/mvn", "-B", "--fail-at-end", phase, *arguments]
         if classes:
             command += ["-Dsurefire.failIfNoSpecifiedTests=false", "-Dtest=" + ",".join(classes)]
         status = self.follow(self.launch(command))

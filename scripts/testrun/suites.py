@@ -22,7 +22,7 @@ INCOMPATIBLE_RELEASE = "15e2f195"
 TAGS = {"stable": "long & !only-moosefs3", "bookworm": "long & (moosefs | only-moosefs3)"}
 # Maven writes the class path of each module's tests to this file.
 CLASS_PATH = "target/test-class-path"
-COMPILE = f"mvn -B -Pconsole -DskipTests package dependency:build-classpath -Dmdep.outputFile={CLASS_PATH}"
+COMPILE = f"scripts/mvn -B -Pconsole -DskipTests package dependency:build-classpath -Dmdep.outputFile={CLASS_PATH}"
 # Maven would keep its copy of a deleted resource.
 DELETE_RESOURCES = "find */target -path '*/target/test-classes/*' -type f ! -name '*.class' -delete"
 # The shell commands that all suites need. The build follows the choice of the revision, so that both agree.
