@@ -13,11 +13,11 @@ import picocli.CommandLine.Option;
             "Apply this host's mfsexports.cfg, mfstopology.cfg, mfsipmap.cfg and "
                     + "mfsmaster.cfg, and the cluster-wide keys of its mfsha.cfg, to the whole cluster.",
             "",
-            "Every reachable node first validates the files, and the command shows what changes on each. If any node"
-                + " reports an error or its mfsmaster warns, nothing is changed. Paths, addresses, ports and process"
-                + " settings keep their local values on each host. On the other nodes, the previous files are saved as"
-                + " FILE.old, and unapplied edits as FILE.local.N. A node that is down fetches the configuration when"
-                + " it comes back, and cannot take over until it has done so.",
+            "Every reachable node first validates the files, and the command shows what changes on each. If any "
+                    + "node reports an error or its mfsmaster warns, nothing is changed. Paths, addresses, ports and "
+                    + "process settings keep their local values on each host. On the other nodes, the previous files "
+                    + "are saved as FILE.old, and unapplied edits as FILE.local.N. A node that is down fetches the "
+                    + "configuration when it comes back, and cannot take over until it has done so.",
             "",
             "The command names the connected mounts that new exports would lock out, or keep from writing. "
                     + "It refuses such exports unless you add --allow-outage.",

@@ -277,7 +277,7 @@ public final class Chaos extends Experiment {
                 printResult(formatElapsed(startNanos), result);
             }
 
-            /** A simultaneous run may have covered the kinds meanwhile. */
+            // A simultaneous run may have covered the kinds meanwhile.
             @Override
             public boolean needs(Round round) throws IOException {
                 Coverage coverage = records.coverage();

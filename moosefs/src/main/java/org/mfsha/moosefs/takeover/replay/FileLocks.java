@@ -281,7 +281,7 @@ final class FileLocks {
         Collection<Lock> leaderLocks = granted.get(inode);
         if (leaderLocks != null
                 && leaderLocks.size() == present.size()
-                && (kind == Kind.FLOCK && !converted.contains(inode)
+                && ((kind == Kind.FLOCK && !converted.contains(inode))
                         ? owners(leaderLocks).equals(owners(present))
                         : inOrder(leaderLocks).equals(inOrder(present)))) {
             size -= requireNonNull(granted.remove(inode)).size();

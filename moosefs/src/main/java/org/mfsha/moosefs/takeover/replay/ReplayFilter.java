@@ -257,7 +257,7 @@ public final class ReplayFilter {
             return false;
         }
         FileLocks table = posix ? posixLocks : flocks;
-        boolean replays = unlock && FileLocks.isCorrection(arguments.get(2))
+        boolean replays = (unlock && FileLocks.isCorrection(arguments.get(2)))
                 ? table.unlockForCorrection(entry.number(0), lock)
                 : table.change(entry.number(0), lock, unlock);
         limitMemory();
