@@ -7,6 +7,7 @@ import static org.mfsha.lab.LockingService.SQLITE;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -70,6 +71,26 @@ class RebootedHostLabTest extends LockedFilesTests {
         cluster.awaitProblem(leader, "node-unreachable", standby);
         cluster.lab().start(standby);
         assertThat(cluster.mfsha(standby, "status", "--wait")).returns(0, Commands.Result::exit);
+
+        assertLocked(FLOCK);
+    }
+
+    @Test
+    void bootOfACloneKeepsTheLocksOfTheOriginalThatIsCutOff() throws Exception {
+        String clone = cluster.candidates().stream()
+                .filter(node -> !node.equals(leader) && !node.equals(standby))
+                .findFirst()
+                .orElseThrow();
+        startServices(standby, FLOCK);
+        cluster.dropOutput(standby, "tcp dport 9421");
+        cluster.lab().powerOff(clone);
+        Files.copy(
+                cluster.lab().host(standby).var("mfsha").resolve("local-mounts"),
+                cluster.lab().host(clone).var("mfsha").resolve("local-mounts"),
+                StandardCopyOption.REPLACE_EXISTING);
+        cluster.awaitProblem(leader, "absent-mount-holds-locks", standby);
+
+        boot(clone);
 
         assertLocked(FLOCK);
     }

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.config.Host;
+import org.mfsha.agent.config.Node;
 import org.mfsha.agent.control.Api.IdentifiedMounts;
 import org.mfsha.agent.control.Api.IdentifyMounts;
 import org.mfsha.agent.control.Api.Mount;
@@ -90,14 +91,18 @@ public final class LocalMounts {
      * @param known the leader's connections, which show when this host has a new one
      * @throws IOException if the ID of this boot cannot be read
      */
-    LocalMounts(Path dataPath, int clientPort, KnownConnections known, Leader leader) throws IOException {
+    LocalMounts(Node self, Path dataPath, int clientPort, KnownConnections known, Leader leader) throws IOException {
         this.file = dataPath.resolve("local-mounts");
         this.clientPort = clientPort;
         this.known = known;
         this.leader = leader;
         String bootId = BootId.read();
-        this.ledger = read(file).orElse(MountLedger.empty(bootId)).inBoot(bootId);
-        this.stored = ledger;
+        this.stored = read(file).orElse(MountLedger.empty(bootId, self));
+        MountLedger own = stored.onNode(self);
+        if (!own.current().equals(stored.current()) || !own.former().equals(stored.former())) {
+            LOG.log(Level.WARNING, "{0} may be a copy from another host, so its mounts keep their locks", file);
+        }
+        this.ledger = own.inBoot(bootId);
     }
 
     private static Optional<MountLedger> read(Path file) {

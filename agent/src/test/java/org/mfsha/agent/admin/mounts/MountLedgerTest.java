@@ -3,23 +3,48 @@ package org.mfsha.agent.admin.mounts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.Node;
 import org.mfsha.agent.control.Api;
 import org.mfsha.agent.control.Api.Mount;
 import org.mfsha.agent.control.Caller;
 import org.mfsha.agent.control.ControlServer;
 import org.mfsha.agent.control.Wire;
 import org.mfsha.agent.status.RecordJson;
+import org.mfsha.core.NodeKind;
 import org.mfsha.moosefs.files.DurableFile;
 
 final class MountLedgerTest {
-    private final MountLedger running = MountLedger.empty("first").withCurrent(List.of(mount(1), mount(2)));
+    private final MountLedger running = MountLedger.empty("first", node("m1", "10.0.0.2")).withCurrent(List.of(mount(1), mount(2)));
 
     private static Mount mount(long session) {
         return new Mount(-7, session, "10.0.0.1", "/mnt/mfs");
+    }
+
+    private static Node node(String name, String address) {
+        return new Node(name, new Addresses(List.of(InetAddress.ofLiteral(address))), NodeKind.CANDIDATE);
+    }
+
+    @Test
+    void rebootEndsAMountThatUsesAnotherAddressThanItsNode() {
+        assertThat(running.onNode(node("m1", "10.0.0.2")).inBoot("second").former())
+                .containsExactly(mount(1), mount(2));
+    }
+
+    @Test
+    void bootOfACloneEndsNoMountOfTheOriginalEvenLater() {
+        Node clone = node("m3", "10.0.0.3");
+
+        for (MountLedger copy : List.of(running, running.inBoot("second"))) {
+            assertThat(copy.onNode(clone).inBoot("third")).isEqualTo(MountLedger.empty("third", clone));
+        }
+        assertThat(running.onNode(clone).inBoot("first")).isEqualTo(MountLedger.empty("first", clone));
     }
 
     @Test
@@ -30,7 +55,7 @@ final class MountLedgerTest {
     @Test
     void rebootEndsAllMounts() {
         assertThat(running.inBoot("second"))
-                .isEqualTo(new MountLedger("second", List.of(), List.of(mount(1), mount(2))));
+                .isEqualTo(new MountLedger("second", List.of(), List.of(mount(1), mount(2)), Optional.of("m1")));
     }
 
     /** A host is often rebooted directly after an upgrade. */
@@ -41,7 +66,12 @@ final class MountLedgerTest {
         MountLedger stored = RecordJson.parse(
                 MountLedger.class, String.join("", DurableFile.read(file).orElseThrow()));
 
-        assertThat(stored.inBoot("second").former()).extracting(Mount::address).containsExactly("10.77.0.12");
+        assertThat(stored.onNode(node("m2", "10.77.0.12")).inBoot("second").former())
+                .extracting(Mount::address)
+                .containsExactly("10.77.0.12");
+        assertThat(stored.onNode(node("m3", "10.77.0.13")).inBoot("second").former())
+                .as("the mounts that a clone ends")
+                .isEmpty();
     }
 
     @Test
