@@ -15,6 +15,8 @@
 #define REGISTER_CODE_OFFSET (HEADER_BYTES + 64)
 enum { NEW_SESSION = 2, RECONNECT = 3, NEW_META_SESSION = 5, CLOSE_SESSION = 6 };
 
+#define STATUS_UNKNOWN_SESSION 35
+
 /* The shortest reply that accepts a new session. It starts with version:32 session:32 metadata:64 flags:8. */
 #define NEW_SESSION_REPLY_BYTES 27
 #define SESSION_FLAGS_OFFSET 16
@@ -98,6 +100,23 @@ static void on_registration_reply(struct client *client, struct reply reply) {
     if (client->has_session) {
         client->phase = is_known_client(client->version) ? REGISTERED : OPAQUE;
     }
+}
+
+/*
+ * Returns whether a reply reports to a fenced client that its session is unknown. It would then get a new one, in
+ * which its programs lack their locks. Without the reply, it keeps asking (mastercomm.c, fs_receive_thread).
+ */
+static bool is_fenced(const struct client *client, struct reply reply) {
+    if (client->register_code != RECONNECT || reply.length == 0
+        || reply.payload[reply.length - 1] != STATUS_UNKNOWN_SESSION) {
+        return false;
+    }
+    const int64_t sequence = LOAD(control->fence_sequence);
+    bool is_listed = false;
+    for (int i = 0; i < MAX_FENCED_SESSIONS && !is_listed; i++) {
+        is_listed = LOAD(control->fenced_sessions[i]) == client->session;
+    }
+    return is_listed || sequence == 0 || sequence % 2 != 0 || LOAD(control->fence_sequence) != sequence;
 }
 
 /* An append starts with id:32 [flags:8] target:32 source:32. It has the flags if its length is odd. */
@@ -218,6 +237,9 @@ int64_t client_scan_output(struct client *client, const struct iovec *part) {
     const struct reply reply = {(uint32_t) type, payload, part->iov_len - HEADER_BYTES};
     if (client->phase == REGISTERING && type == MATOCL_FUSE_REGISTER) {
         on_registration_reply(client, reply);
+        if (is_fenced(client, reply)) {
+            discard(part);
+        }
         return status->end;
     }
     if (conversions_is_own_reply(reply)) {

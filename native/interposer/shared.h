@@ -24,6 +24,8 @@
 
 #define ADMISSION_SLOTS 256
 
+#define MAX_FENCED_SESSIONS 4096 /* also in Interposer.java */
+
 /* Sequentially consistent accesses. The test of all interleavings replaces them. */
 #ifndef LOAD
 #define LOAD(field) __atomic_load_n(&(field), __ATOMIC_SEQ_CST)
@@ -69,6 +71,13 @@ struct control {
     /* If this is not 0, a chunkserver's registration waits until its ticket is in the slot at its remainder. */
     int64_t holds_registrations;
     int64_t admitted[ADMISSION_SLOTS];
+
+    /*
+     * The sessions whose clients do not learn that mfsmaster has removed them; an unused element is 0. That applies to
+     * every session while the sequence number is 0 or odd.
+     */
+    int64_t fence_sequence;
+    uint32_t fenced_sessions[MAX_FENCED_SESSIONS];
 
     /* These do not change after the interposer has received the page. */
     int64_t metalogger_port;  /* connections to this port are not held */

@@ -208,6 +208,15 @@ int control_restrict_chunkservers(struct link *link, const uint32_t *moving, int
     return 0;
 }
 
+int control_fence_sessions(struct link *link, const int64_t *sessions, int count) {
+    STORE(link->control->fence_sequence, link->control->fence_sequence + 1);
+    for (int i = 0; i < MAX_FENCED_SESSIONS; i++) {
+        STORE(link->control->fenced_sessions[i], i < count ? (uint32_t) sessions[i] : 0);
+    }
+    STORE(link->control->fence_sequence, link->control->fence_sequence + 1);
+    return 0;
+}
+
 /* Passes one end of a new socket pair to the interposer, and returns the other. */
 static int share_pair(struct link *link, int type, struct agent_message message) {
     int pair[2];

@@ -320,6 +320,24 @@ static void only_refused_reconnections_are_counted_for_their_session(void) {
     CHECK(control_refusals(&agent, 7) == 2 && control_refusals(&agent, 7 + REFUSAL_SLOTS) == 0);
 }
 
+/* Returns whether a new connection gets the reply to its registration. */
+static bool is_answered(const char *registration, const char *reply) {
+    reconnect();
+    return register_peer(mount, registration, reply)->unread > 0;
+}
+
+static void only_the_client_of_a_fenced_session_does_not_learn_that_it_is_unknown(void) {
+    const char *other = "0:60 3:1 8 " CLIENT_VERSION;
+    CHECK(!is_answered(other, "35:1")); /* The agent has not set the list yet. */
+    control_fence_sessions(&agent, (int64_t[]) {9, SESSION}, 2);
+    CHECK(!is_answered(RECONNECTION, "35:1") && !is_answered(RECONNECTION, "0:8 35:1"));
+    CHECK(control_refusals(&agent, SESSION) == 2);
+    CHECK(is_answered(other, "35:1") && is_answered(RECONNECTION, "0:1") && is_answered(RECONNECTION, "1:1"));
+    CHECK(is_answered("0:60 2:1 " CLIENT_VERSION " 0:8", "7 0:48 35:1"));
+    control_fence_sessions(&agent, (int64_t[]) {9}, 1);
+    CHECK(is_answered(RECONNECTION, "35:1"));
+}
+
 static void session_has_the_peer_of_its_last_accepted_registration(void) {
     struct peer *other = accept_peer(CLIENT);
     struct sockaddr_in name;
@@ -779,6 +797,7 @@ int main(void) {
     RUN(repeated_read_of_a_chunk_is_tolerated);
     RUN(client_cannot_claim_a_session_that_mfsmaster_has_not_granted);
     RUN(only_refused_reconnections_are_counted_for_their_session);
+    RUN(only_the_client_of_a_fenced_session_does_not_learn_that_it_is_unknown);
     RUN(session_has_the_peer_of_its_last_accepted_registration);
     RUN(registration_with_a_password_is_followed);
     RUN(only_requests_beyond_the_table_of_threads_wait_for_all_entries);

@@ -24,8 +24,8 @@ import picocli.CommandLine.Parameters;
                     + " shows the mounts and the locked files. It refuses, with exit status 1, if any node sees a sign"
                     + " of life. A node that reboots releases its own locks, and does not need this command.",
             "",
-            "MAKE SURE THAT THE HOST IS OFF. If it is only cut off, its programs continue to write when it returns,"
-                    + " although other programs then have their locks.",
+            "MAKE SURE THAT THE HOST IS OFF. If it is only cut off, its programs keep running without their locks. Its"
+                + " mounts are refused when it returns, but a write that has begun can still reach the chunkservers.",
             ""
         })
 final class EvictCommand extends AgentCommand {
@@ -130,7 +130,7 @@ final class EvictCommand extends AgentCommand {
         return (sessions.isEmpty()
                         ? "Continue only if " + host + " is OFF. If it is only cut off,"
                         : "Continue only if the programs that used these mounts have ENDED. Otherwise")
-                + " two programs can write to the same file.";
+                + " the service runs twice, and the evicted mounts stay unusable.";
     }
 
     private String describeOutcome(Eviction result) {

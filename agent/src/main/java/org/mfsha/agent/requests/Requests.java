@@ -64,6 +64,10 @@ public final class Requests {
     public static final RequestType<ProbedHost, HostResponse> PROBE_HOST =
             new RequestType<>("probe-host", ProbedHost.class, HostResponse.class);
 
+    /** Makes a node add evicted sessions to its own list on disk, which it returns. */
+    public static final RequestType<EvictedSessions, EvictedSessions> MERGE_EVICTIONS =
+            new RequestType<>("merge-evictions", EvictedSessions.class, EvictedSessions.class);
+
     /** Fetches the configuration that is in effect on a candidate. */
     public static final RequestType<Empty, Configuration> FETCH_CONFIG =
             new RequestType<>("fetch-config", Empty.class, Configuration.class);
@@ -94,6 +98,7 @@ public final class Requests {
             FETCH_CHARTS,
             PROBE_CLIENT_PATH,
             PROBE_HOST,
+            MERGE_EVICTIONS,
             FETCH_CONFIG,
             VALIDATE_CONFIG,
             INSTALL_CONFIG,

@@ -20,6 +20,7 @@ import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.DeletionEnvironment;
 import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.EvictionStore;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.Members;
@@ -144,6 +145,7 @@ public final class Agent implements AutoCloseable {
                 TakeoverHistory.open(dataPath),
                 new KnownChunkservers(),
                 deletions,
+                new EvictionStore(dataPath),
                 new StepDown(members, network, peers, events, view),
                 new ProblemRegistry(config.cluster().self().name()),
                 failed);
@@ -166,7 +168,7 @@ public final class Agent implements AutoCloseable {
         }
         this.node = candidate.isPresent()
                 ? candidate.get()
-                : new Witness(config, view, network, cluster.stepDown(), readiness);
+                : new Witness(config, view, network, cluster.stepDown(), cluster.evictions(), readiness);
         Optional<ReplicaController> replica = candidate.map(Candidate::replica);
         this.systemd = new SystemdNotifier(
                 ServiceManager.fromEnvironment(System.getenv()),

@@ -212,6 +212,7 @@ final class Candidate implements LocalNode {
         var handlers = new RequestHandlers()
                 .addStreaming(Requests.OPERATION, operations)
                 .add(Requests.TEST_DISK, _ -> cluster.stepDown().testDisk())
+                .add(Requests.MERGE_EVICTIONS, cluster.evictions()::merge)
                 .add(Requests.PROBE_HOST, HostProbe::probe)
                 .addStreaming(Requests.PROBE_CLIENT_PATH, (_, replies) -> pathResponder.respondToProbe(replies))
                 .addStreaming(Requests.FETCH_CHARTS, charts::send);

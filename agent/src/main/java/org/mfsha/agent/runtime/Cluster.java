@@ -10,6 +10,7 @@ import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.EvictionStore;
 import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.Members;
@@ -39,6 +40,7 @@ import org.mfsha.core.replica.Eligibility.Condition;
  * @param history all known takeovers
  * @param chunkservers the chunkservers of the leader's mfsmaster
  * @param deletions the deletions that may be running on chunkservers
+ * @param evictions the sessions whose mounts must not return
  * @param stepDown decides whether this node gives up the leadership
  * @param problems the problems that this agent detects
  * @param failed counted down after a fatal error; the process then exits
@@ -53,6 +55,7 @@ record Cluster(
         TakeoverHistory history,
         KnownChunkservers chunkservers,
         DeletionProtocol deletions,
+        EvictionStore evictions,
         StepDown stepDown,
         ProblemRegistry problems,
         CountDownLatch failed) {
@@ -87,6 +90,7 @@ record Cluster(
                 events,
                 chunkservers,
                 deletions,
+                evictions,
                 stepDown,
                 problems,
                 host.launcher(),

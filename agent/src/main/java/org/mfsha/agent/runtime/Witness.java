@@ -7,6 +7,7 @@ import org.mfsha.agent.admin.operations.AdoptOperation;
 import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.EvictionStore;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.config.Config;
@@ -27,12 +28,20 @@ final class Witness implements LocalNode {
     private final HeartbeatBuilder heartbeat;
     private final Network network;
     private final StepDown stepDown;
+    private final EvictionStore evictions;
     private volatile List<StreamServer> requestServers = List.of();
 
-    Witness(Config config, CurrentView view, Network network, StepDown stepDown, ReadinessMonitor readiness) {
+    Witness(
+            Config config,
+            CurrentView view,
+            Network network,
+            StepDown stepDown,
+            EvictionStore evictions,
+            ReadinessMonitor readiness) {
         this.readiness = readiness;
         this.network = network;
         this.stepDown = stepDown;
+        this.evictions = evictions;
         this.heartbeat = new HeartbeatBuilder(
                 view,
                 config.cluster().self().name(),
@@ -48,6 +57,7 @@ final class Witness implements LocalNode {
     public void start(StreamingHandler<ControlLine, ControlLine> operations) {
         var handlers = new RequestHandlers()
                 .add(Requests.TEST_DISK, _ -> stepDown.testDisk())
+                .add(Requests.MERGE_EVICTIONS, evictions::merge)
                 .add(Requests.PROBE_HOST, HostProbe::probe);
         readiness.settings().addHandler(handlers);
         requestServers = network.serve(handlers.refuseOthers("this node is a witness, which only votes"));

@@ -31,6 +31,7 @@ import org.mfsha.agent.serving.chunks.RevertedChunkReporter;
 import org.mfsha.agent.serving.connections.ChunkserverWakeup;
 import org.mfsha.agent.serving.connections.ConnectionBroadcaster;
 import org.mfsha.agent.serving.connections.ConnectionMonitor;
+import org.mfsha.agent.serving.connections.EvictionFence;
 import org.mfsha.agent.serving.connections.HostNames;
 import org.mfsha.agent.serving.connections.IsolationWatch;
 import org.mfsha.agent.serving.connections.LateAnnouncements;
@@ -113,6 +114,7 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
     private final ChunkTasks chunks;
     private final HostNames hostNames;
     private final MountMonitor mounts;
+    private final EvictionFence fence;
     private final ClientBlocker clientBlocker;
     private final Recovery recovery;
     private final SyncReplication sync;
@@ -187,6 +189,8 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
         this.announcements = new LateAnnouncements(virtualIp.announcements()::announceAgain, this::awaitsPeers);
         this.reverted = new RevertedChunkReporter(this, tailer, firstVersion, cluster.history());
         this.mounts = new MountMonitor(virtualIp.endpoint(), master().interposer(), recovery.formerPeers(), hostNames);
+        this.fence =
+                EvictionFence.of(context.evictions(), cluster, context.network(), master().interposer(), hostNames);
         // The recovery is cancelled before the deletions are forgotten, because it would then enable the chunk jobs.
         this.leadership = new Leadership(
                 closed,
@@ -241,6 +245,7 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
         List<Entry> tasks = new ArrayList<>(chunks.entries(interposer, recovery.pacing()));
         tasks.addAll(List.of(
                 new Entry("mount-monitor", Kind.VIRTUAL, mounts),
+                new Entry("eviction-fence", Kind.OPTIONAL, fence),
                 new Entry("unmounted-sessions", Kind.VIRTUAL, unmounted),
                 new Entry("host-names", Kind.BACKGROUND, hostNames),
                 new Entry("announce-again", Kind.VIRTUAL, announcements),
@@ -443,7 +448,7 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
     /** Returns the access to mfsmaster's sessions. */
     public MasterSessions sessions() {
         return new MasterSessions(
-                context.virtualIp().endpoint(), metadataId(), master().interposer(), recovery, mounts);
+                context.virtualIp().endpoint(), metadataId(), master().interposer(), recovery, mounts, fence);
     }
 
     /** Returns the latest description of the file system. Does not block. */

@@ -605,6 +605,15 @@ public enum ProblemId {
         Remedy: If the host is off, [evict it](../guide/move-service.md). If it is only cut off, restore its
         network.
         """),
+    EVICTED_MOUNT_RETURNED(MINOR, SHARED, Guide.MOVE_SERVICE, """
+        A mount tries to reconnect after `mfsha evict` has released its locks. Its programs are still running, and
+        other programs may have these locks now. The leader therefore keeps refusing the mount. Its file operations
+        hang, and fail after some minutes. New mounts on that host work.
+
+        Usual causes: The evicted host was only cut off from the network, or was a paused virtual machine.
+
+        Remedy: On that host, disable the services that have moved, and reboot.
+        """),
     MOUNTS_REFUSED(MINOR, SHARED, Guide.PROBLEM_LIST, """
         The named mounts try to reconnect, and mfsmaster rejects them. Their programs wait, and get `EIO` after
         about two minutes. A new mount that is rejected is not listed, because `mfsmount` reports that itself. While

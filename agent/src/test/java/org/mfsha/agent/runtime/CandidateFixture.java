@@ -31,6 +31,7 @@ import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.DeletionEnvironment;
 import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.EvictionStore;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.Members;
@@ -430,6 +431,7 @@ final class CandidateFixture implements AutoCloseable {
                 TakeoverHistory.open(root),
                 new KnownChunkservers(),
                 new DeletionProtocol(new DeletionEnvironment(members, view, network), Duration.ofMillis(500), 0),
+                new EvictionStore(root),
                 new StepDown(members, network, peers, events, view),
                 new ProblemRegistry(members.cluster().self().name()),
                 new CountDownLatch(1));

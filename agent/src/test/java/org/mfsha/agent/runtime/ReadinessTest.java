@@ -281,6 +281,7 @@ final class ReadinessTest {
                         node.cluster.view(),
                         node.cluster.network(),
                         node.cluster.stepDown(),
+                        node.cluster.evictions(),
                         monitor),
                 new PauseTracker(Optional::empty));
     }

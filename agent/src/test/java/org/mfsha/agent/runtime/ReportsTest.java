@@ -70,7 +70,8 @@ final class ReportsTest {
                     new SettingsSync(
                             cluster.members(), cluster.health(), cluster.problems(), cluster.network(), _ -> {}),
                     () -> voteWriteTime);
-            node = new Witness(config, cluster.view(), cluster.network(), cluster.stepDown(), readiness);
+            node = new Witness(
+                    config, cluster.view(), cluster.network(), cluster.stepDown(), cluster.evictions(), readiness);
             sender = new HeartbeatSender(cluster.state(), cluster.network(), node, pauses, new VoterTable());
             status = new StatusCollector(cluster.state(), cluster.problems(), node, pauses);
             readiness.share();

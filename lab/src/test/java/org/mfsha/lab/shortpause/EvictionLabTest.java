@@ -16,11 +16,13 @@ import org.mfsha.lab.LockingService;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.Mounts;
 
 /** Tests that {@code mfsha evict} releases the locks of a host that is off, and of no other host. */
 @Tag("moosefs")
 class EvictionLabTest extends LockedFilesTests {
     private static final String PROBLEM = "absent-mount-holds-locks";
+    private static final String RETURNED = "evicted-mount-returned";
 
     @Test
     void servicesOfALostLeaderStartElsewhereAfterItsEviction() throws Exception {
@@ -60,6 +62,60 @@ class EvictionLabTest extends LockedFilesTests {
         cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
         cluster.lab().switchover(Optional.empty());
         assertThat(FLOCK.tryStart(cluster.lab().host(leader), mounted(leader))).isEmpty();
+    }
+
+    /** The last leader was off during the eviction, and can learn of it only from another node. */
+    @Test
+    @Tag("long")
+    void evictedClientThatWasOnlyCutOffWritesNothingMoreUnderAnyLeader() throws Exception {
+        String absent = cluster.candidates().stream()
+                .filter(node -> !node.equals(leader) && !node.equals(standby))
+                .findFirst()
+                .orElseThrow();
+        Path file = mounted("client1").resolve("data");
+        Path log = Files.createTempFile(directory, "writer", ".log");
+        Path trigger = directory.resolve(name);
+        String write = "exec 3<>\"$0\"; flock 3; echo started; until [ -e \"$1\" ]; do sleep 0.1; done;"
+                + " while :; do printf old | dd conv=notrunc,fsync status=none of=\"$0\"; sleep 0.1; done";
+        List<String> writer =
+                List.of("sh", "-c", write, mounted("client2").resolve("data").toString(), "" + trigger);
+        Commands.start(cluster.lab().host("client2").namespace().inside(writer), log);
+        Await.until("the lock", Cluster.TIMEOUT, () -> Files.size(log) > 0);
+        cluster.lab().powerOff(absent);
+        cluster.lab().cut("client2");
+        evict(address("client2"));
+        assertThat(cluster.on("client1", "flock", "-n", "" + file, "sh", "-c", "printf new >\"$0\"", "" + file))
+                .returns(0, Commands.Result::exit);
+
+        Files.createFile(trigger);
+        cluster.lab().heal("client2");
+
+        assertFenced(leader, file);
+        cluster.lab().powerOn(absent);
+        cluster.restoreSteadyState();
+        cluster.lab().switchover(Optional.of(absent));
+        cluster.awaitLeaderAbove(epoch);
+        assertFenced(absent, file);
+
+        cluster.lab().powerOff("client2");
+        Mounts.detach(cluster.lab().host("client2").mountPoint());
+        cluster.lab().powerOn("client2");
+        Files.writeString(mounted("client2").resolve("other"), "a new mount works");
+        cluster.awaitNoProblem(absent, RETURNED);
+    }
+
+    /** Waits until the mount has been refused by a leader, unless it changes the file first. */
+    private void assertFenced(String node, Path file) throws Exception {
+        Await.until(
+                "the return of the evicted mount",
+                Cluster.TIMEOUT,
+                () -> !Files.readString(file).equals("new")
+                        || cluster.lab()
+                                .leader()
+                                .filter(status -> status.node().equals(node))
+                                .filter(status -> !status.problems(RETURNED).isEmpty())
+                                .isPresent());
+        assertThat(file).hasContent("new");
     }
 
     @Test

@@ -38,6 +38,9 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     /** The library, which is always installed beside the agent's own. */
     public static final Path LIBRARY = SynchronousLibrary.FILE.resolveSibling("libmfsha-interposer.so");
 
+    /** The limit of {@link #fenceSessions}. Must equal that in {@code native/interposer/shared.h}. */
+    public static final int MAX_FENCED_SESSIONS = 4096;
+
     /** Must equal {@code CHANNEL_VARIABLE} in {@code native/interposer/shared.h}. */
     private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_9";
 
@@ -66,6 +69,8 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     private static final NativeFunction HOLD_REGISTRATIONS =
             SynchronousLibrary.bind("control_hold_registrations", INT, POINTER);
     private static final NativeFunction ADMIT = SynchronousLibrary.bind("control_admit", INT, POINTER, LONG);
+    private static final NativeFunction FENCE_SESSIONS =
+            SynchronousLibrary.bind("control_fence_sessions", INT, POINTER, POINTER, INT);
     private static final NativeFunction OPEN_LOANS = SynchronousLibrary.bind("control_open_loans", INT, POINTER);
     private static final NativeFunction CONNECT_AS = SynchronousLibrary.bind("control_connect_as", INT, POINTER, LONG);
     private static final NativeFunction LEND = SynchronousLibrary.bind("control_lend", INT, POINTER, LONG, LONG);
@@ -317,6 +322,16 @@ public final class Interposer implements ReplyControl, AutoCloseable {
                         numbers.length,
                         own.map(SocketName::numberOf).orElse(0));
             }
+        }
+    }
+
+    /**
+     * Sets the sessions whose clients do not learn that mfsmaster has removed them, so that they get no new session.
+     * Until the first call, that applies to all sessions. Those beyond {@link #MAX_FENCED_SESSIONS} are ignored.
+     */
+    public void fenceSessions(long[] sessions) {
+        try (Arena callArena = Arena.ofConfined()) {
+            callIfOpen(FENCE_SESSIONS, link, callArena.allocateFrom(ValueLayout.JAVA_LONG, sessions), sessions.length);
         }
     }
 

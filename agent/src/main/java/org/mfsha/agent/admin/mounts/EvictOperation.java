@@ -63,11 +63,10 @@ final class EvictOperation implements MountOperations.Body<Evict, Eviction> {
         if (selected.stream().anyMatch(Session::connected)) {
             disconnect(target, sessions);
         }
-        for (Session session : selected) {
-            if (!sessions.remove(session, evidence)) {
-                throw new OperationException("session " + session.id() + " has just reconnected, so " + target.name()
-                        + " is running. Its other mounts may have lost their locks: stop the programs that use them");
-            }
+        List<Session> connected = sessions.remove(selected, evidence);
+        if (!connected.isEmpty()) {
+            throw new OperationException("session " + connected.getFirst().id() + " has just reconnected, so "
+                    + target.name() + " is running. Its other mounts have been evicted: reboot it");
         }
         if (target.isWholeHost()) {
             sessions.hostIsOff(target.ipv4());

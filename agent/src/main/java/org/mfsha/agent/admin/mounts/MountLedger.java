@@ -56,7 +56,8 @@ record MountLedger(String bootId, List<Mount> current, List<Mount> former, Optio
                 : new MountLedger(
                         runningBootId,
                         List.of(),
-                        Stream.concat(current.stream(), former.stream()).toList(), node);
+                        Stream.concat(current.stream(), former.stream()).toList(),
+                        node);
     }
 
     /** Replaces the current mounts. A former mount among them has been given the same session after a rollback. */
@@ -64,7 +65,8 @@ record MountLedger(String bootId, List<Mount> current, List<Mount> former, Optio
         return new MountLedger(
                 bootId,
                 mounts,
-                former.stream().filter(mount -> !mounts.contains(mount)).toList(), node);
+                former.stream().filter(mount -> !mounts.contains(mount)).toList(),
+                node);
     }
 
     /** Forgets the former mounts, except for the given ones. */

@@ -65,7 +65,11 @@ public final class MountOperations {
     public LocalMounts newLocalMounts(KnownConnections known) throws IOException {
         Config config = cluster.members().config();
         return new LocalMounts(
-                config.cluster().self(), config.local().dataPath(), config.master().ports().clients(), known, new RemoteLeader());
+                config.cluster().self(),
+                config.local().dataPath(),
+                config.master().ports().clients(),
+                known,
+                new RemoteLeader());
     }
 
     private final class RemoteLeader implements LocalMounts.Leader {

@@ -3,7 +3,6 @@ package org.mfsha.agent.admin.mounts;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import java.util.List;
 import org.mfsha.agent.control.Api.IdentifiedMounts;
 import org.mfsha.agent.control.Api.IdentifyMounts;
@@ -47,15 +46,17 @@ final class NodeMounts {
     }
 
     /** Removes the sessions of mounts whose host has rebooted, and returns those that are still connected. */
-    Mounts remove(Mounts former, MasterSessions sessions, Caller caller) throws IOException {
-        List<Mount> connected = new ArrayList<>();
-        for (Session session : sessions.list()) {
-            Mount mount = mountOf(session, sessions);
-            if (former.mounts().contains(mount) && !sessions.remove(session, caller.origin() + " has rebooted")) {
-                connected.add(mount);
-            }
-        }
-        return new Mounts(connected);
+    Mounts remove(Mounts former, MasterSessions sessions, Caller caller) throws IOException, InterruptedException {
+        List<Session> found = sessions.list().stream()
+                .filter(session -> former.mounts().contains(mountOf(session, sessions)))
+                .toList();
+        List<Session> ended =
+                found.stream().filter(session -> !session.connected()).toList();
+        List<Session> reconnected = sessions.remove(ended, caller.origin() + " has rebooted");
+        return new Mounts(found.stream()
+                .filter(session -> session.connected() || reconnected.contains(session))
+                .map(session -> mountOf(session, sessions))
+                .toList());
     }
 
     private static Mount mountOf(Session session, MasterSessions sessions) {

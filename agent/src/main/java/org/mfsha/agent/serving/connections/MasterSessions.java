@@ -32,15 +32,22 @@ public final class MasterSessions {
     private final Interposer interposer;
     private final Recovery recovery;
     private final MountMonitor monitor;
+    private final EvictionFence fence;
 
     /** Creates the object for one leadership. */
     public MasterSessions(
-            MasterEndpoint endpoint, long metadataId, Interposer interposer, Recovery recovery, MountMonitor monitor) {
+            MasterEndpoint endpoint,
+            long metadataId,
+            Interposer interposer,
+            Recovery recovery,
+            MountMonitor monitor,
+            EvictionFence fence) {
         this.endpoint = endpoint;
         this.metadataId = metadataId;
         this.interposer = interposer;
         this.recovery = recovery;
         this.monitor = monitor;
+        this.fence = fence;
     }
 
     /** Returns the ID of the file system. Another one uses the same session IDs. */
@@ -87,12 +94,26 @@ public final class MasterSessions {
     }
 
     /**
-     * Removes the session of a mount that has ended, and ends the recovery's waits for it.
+     * Removes the sessions of mounts that have ended, and ends the recovery's waits for them. The evidence may be
+     * wrong, so the {@link EvictionFence} refuses such a mount if it returns.
      *
      * @param evidence completes the sentence "The mount has ended, because ...", for the log
-     * @return false if the session is still connected
+     * @return the sessions that are still connected, and have therefore not been removed
      */
-    public boolean remove(Session session, String evidence) throws IOException {
+    public List<Session> remove(List<Session> sessions, String evidence) throws IOException, InterruptedException {
+        if (!sessions.isEmpty()) {
+            fence.add(sessions);
+        }
+        List<Session> connected = new ArrayList<>();
+        for (Session session : sessions) {
+            if (!removeFenced(session, evidence)) {
+                connected.add(session);
+            }
+        }
+        return connected;
+    }
+
+    private boolean removeFenced(Session session, String evidence) throws IOException {
         if (!remove(session.id())) {
             return false;
         }

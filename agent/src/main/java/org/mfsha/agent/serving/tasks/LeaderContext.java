@@ -3,6 +3,7 @@ package org.mfsha.agent.serving.tasks;
 import org.mfsha.agent.cluster.ClusterState;
 import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.EvictionStore;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.Network;
@@ -24,6 +25,7 @@ public record LeaderContext(
         EventQueue events,
         KnownChunkservers chunkservers,
         DeletionProtocol deletions,
+        EvictionStore evictions,
         StepDown stepDown,
         ProblemRegistry problems,
         MasterLauncher launcher,

@@ -21,7 +21,8 @@ import org.mfsha.core.NodeKind;
 import org.mfsha.moosefs.files.DurableFile;
 
 final class MountLedgerTest {
-    private final MountLedger running = MountLedger.empty("first", node("m1", "10.0.0.2")).withCurrent(List.of(mount(1), mount(2)));
+    private final MountLedger running =
+            MountLedger.empty("first", node("m1", "10.0.0.2")).withCurrent(List.of(mount(1), mount(2)));
 
     private static Mount mount(long session) {
         return new Mount(-7, session, "10.0.0.1", "/mnt/mfs");
