@@ -6,19 +6,21 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.stream.IntStream;
 import java.util.zip.CRC32;
 
 /**
  * Accesses the copies on a chunkserver with the requests of clients and of other chunkservers (csserv.c, mainserv.c;
  * 3.0.117 to 4.59.2). Not thread-safe.
+ *
+ * <p>Each request waits for the reply to the previous one. Two concurrent queries on one connection can crash a
+ * chunkserver (csserv.c, csserv_get_chunk_blocks).
  */
 final class RemoteChunkCopies implements ChunkCopies {
     static final int BLOCK_BYTES = 1 << 16;
     static final int BLOCKS = (int) (MooseConstants.CHUNK_BYTES / BLOCK_BYTES);
 
     /** The highest version that {@link #version} finds. */
-    static final int MAX_VERSION = 1 << 16;
+    static final int MAX_VERSION = 1 << 14;
 
     /** CLTOCS_WRITE: {@code chunk:64 version:32}. */
     private static final int WRITE = 210;
@@ -42,7 +44,6 @@ final class RemoteChunkCopies implements ChunkCopies {
     private static final int NOT_DONE = 16;
 
     private static final int ANY_VERSION = 0;
-    private static final int VERSIONS_PER_WRITE = 64;
     private static final int ZEROS_CHECKSUM = checksum(new byte[BLOCK_BYTES]);
 
     private final PacketChannel channel;
@@ -63,40 +64,30 @@ final class RemoteChunkCopies implements ChunkCopies {
             if (limit > MAX_VERSION) {
                 throw new IOException("the version of chunk %016X on %s is unknown".formatted(chunk, channel.peer()));
             }
-            for (int first = 1; first <= limit; first += VERSIONS_PER_WRITE) {
-                OptionalInt found = findVersion(chunk, first, Math.min(limit, VERSIONS_PER_WRITE));
-                if (found.isPresent()) {
-                    return found;
+            for (int version = 1; version <= limit; version++) {
+                if (blocks(chunk, version).isPresent()) {
+                    return OptionalInt.of(version);
                 }
             }
         }
         return OptionalInt.empty();
     }
 
-    /** The replies arrive in any order. */
-    private OptionalInt findVersion(long chunk, int first, int count) throws IOException {
-        channel.sendAll(IntStream.range(first, first + count)
-                .mapToObj(version -> request(GET_BLOCKS, chunk, version))
-                .toList());
-        OptionalInt found = OptionalInt.empty();
-        for (int i = 0; i < count; i++) {
-            PayloadReader reply = reply(GET_BLOCKS + 1, chunk);
-            int version = reply.i32();
-            reply.skip(Short.BYTES);
-            found = hasSucceeded(reply) ? OptionalInt.of(version) : found;
-        }
-        return found;
-    }
-
-    @Override
-    public Optional<int[]> checksums(long chunk, int version) throws IOException {
+    /** Returns the length of a copy; empty unless it has this version. */
+    private OptionalInt blocks(long chunk, int version) throws IOException {
         channel.send(request(GET_BLOCKS, chunk, version));
         PayloadReader reply = reply(GET_BLOCKS + 1, chunk);
         reply.skip(Integer.BYTES);
         int blocks = Math.min(reply.u16(), BLOCKS);
-        Optional<int[]> checksums = hasSucceeded(reply) ? storedChecksums(chunk, version) : Optional.empty();
+        return hasSucceeded(reply) ? OptionalInt.of(blocks) : OptionalInt.empty();
+    }
+
+    @Override
+    public Optional<int[]> checksums(long chunk, int version) throws IOException {
+        OptionalInt blocks = blocks(chunk, version);
+        Optional<int[]> checksums = blocks.isPresent() ? storedChecksums(chunk, version) : Optional.empty();
         // A file can have lost its end, and kept the checksums. Reads then return zeros (hddspacemgr.c, hdd_read).
-        checksums.ifPresent(all -> Arrays.fill(all, blocks, BLOCKS, ZEROS_CHECKSUM));
+        checksums.ifPresent(all -> Arrays.fill(all, blocks.orElseThrow(), BLOCKS, ZEROS_CHECKSUM));
         return checksums;
     }
 

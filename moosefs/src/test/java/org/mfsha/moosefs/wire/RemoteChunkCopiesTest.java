@@ -75,6 +75,9 @@ final class RemoteChunkCopiesTest {
                 send(out, Packet.VERSION, ByteBuffer.allocate(0));
                 continue;
             }
+            if (type != 213 && in.available() > 0) {
+                return; // Concurrent queries can crash a real chunkserver.
+            }
             long chunk = request.getLong();
             int asked = request.getInt();
             byte status = (byte) (chunk != CHUNK ? 13 : asked != 0 && asked != 300 ? 19 : failure);
