@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -28,6 +30,8 @@ import org.mfsha.lab.SmallSite;
 import org.mfsha.lab.StoredChunk;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.system.Await;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.ChunkserverProbe;
 
 /**
  * Tests that a chunkserver whose host has lost power returns without old copies that count as valid. The results are
@@ -74,6 +78,7 @@ class FlushedWritesLabTest {
             String victim = cut % 2 == 0 ? "m2" : "m3";
             overwriteFiles();
             int lost = cutPower(victim);
+            lab.awaitChunkserverDisks(copies - 1, Cluster.TIMEOUT);
             lab.powerOn(victim);
             assertThat(oldValidCopies(victim, lost)).isPositive();
         }
@@ -174,6 +179,8 @@ class FlushedWritesLabTest {
     /** Waits until mfsmaster counts all copies as valid, and then counts those with old contents on the disk. */
     private int oldValidCopies(String victim, int lost) throws Exception {
         long start = System.nanoTime();
+        // A host can boot before mfsmaster misses it. Its copies matter once the chunkserver has found them.
+        Await.until("the scan of " + victim, Cluster.TIMEOUT, () -> hasScanned(victim));
         Await.until("all copies to be valid", Cluster.TIMEOUT, () -> validCopies() == FILES * copies);
         int old = countCopies(victim, marker("old"));
         System.out.printf(
@@ -197,6 +204,18 @@ class FlushedWritesLabTest {
                     .ifPresent(System.out::println);
         }
         return old;
+    }
+
+    private boolean hasScanned(String victim) throws IOException, InterruptedException {
+        Host host = lab.host(victim);
+        var address = new InetSocketAddress(host.address(), ChunkserverList.DEFAULT_PORT);
+        return host.namespace().call(() -> {
+            try (ChunkserverProbe probe = ChunkserverProbe.connect(address)) {
+                return probe.disks() == ChunkserverProbe.Disks.READY;
+            } catch (ConnectException _) {
+                return false;
+            }
+        });
     }
 
     private long validCopies() throws IOException {

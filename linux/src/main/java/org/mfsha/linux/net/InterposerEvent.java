@@ -40,7 +40,7 @@ public sealed interface InterposerEvent {
      *
      * @param announced the address at which it accepts clients, before mfsmaster remaps it
      */
-    record RegistrationHeld(InetSocketAddress announced, long ticket) implements InterposerEvent {}
+    record RegistrationHeld(long connection, InetSocketAddress announced, long ticket) implements InterposerEvent {}
 
     /** Decodes a {@code struct event} of {@code native/interposer/shared.h}; empty if its kind is unknown. */
     static Optional<InterposerEvent> of(long kind, long connection, long value, long serial) {
@@ -51,7 +51,9 @@ public sealed interface InterposerEvent {
             case 4 -> Optional.of(new RegistrationRefused(connection));
             case 5 ->
                 Optional.of(new RegistrationHeld(
-                        new SocketName((int) (value >>> Character.SIZE), (char) value).toSocketAddress(), serial));
+                        connection,
+                        new SocketName((int) (value >>> Character.SIZE), (char) value).toSocketAddress(),
+                        serial));
             default -> Optional.empty();
         };
     }

@@ -43,10 +43,22 @@ public final class Admission {
     /** Covers the scan of large disks, which a chunkserver needs after a power failure. */
     private static final Duration MAX_HOLD = Duration.ofHours(1);
 
+    /** A chunkserver that has kept running answers within this time, unless its host is overloaded. */
+    private static final Duration ANSWER_TIME = Duration.ofMillis(50);
+
+    /** MAXCSCOUNT of mfsmaster. Any host can send registrations with further addresses. */
+    private static final int MAX_CHUNKSERVERS = 10_000;
+
+    /** A registration that waits, and the connection on which it has arrived. */
+    private record Ticket(long number, long connection) {}
+
     /** The leader's mfsmaster. */
     public interface Master {
         /** Lets mfsmaster read the registration with this ticket. */
         void admit(long ticket);
+
+        /** Resets mfsmaster's end of a chunkserver's connection, and returns false if it has ended already. */
+        boolean reset(long connection) throws IOException;
 
         /** Returns whether no other mfsmaster can be serving. */
         boolean hasLease();
@@ -64,7 +76,11 @@ public final class Admission {
 
     /** The latest ticket of each chunkserver that waits. It has closed the connections of its earlier ones. */
     @GuardedBy("this")
-    private final Map<String, Long> tickets = new HashMap<>();
+    private final Map<String, Ticket> tickets = new HashMap<>();
+
+    /** The connection on which each chunkserver was last admitted. */
+    @GuardedBy("this")
+    private final Map<String, Long> admitted = new HashMap<>();
 
     /** @param closed released when the node stops serving */
     public Admission(CopyVerifier verifier, Master master, CountDownLatch closed) {
@@ -74,11 +90,35 @@ public final class Admission {
         this.closed = closed;
     }
 
-    /** Handles a registration that the interposer holds. Does not block. */
-    public synchronized void onHeld(InetSocketAddress announced, long ticket) {
+    /**
+     * Handles a registration that the interposer holds. Does not block.
+     *
+     * @param connection 32 bits of the address from which it comes, and then 16 bits of the port
+     */
+    public synchronized void onHeld(InetSocketAddress announced, long connection, long ticket) {
         String server = verifier.known().endpointOf(announced);
-        if (tickets.put(server, ticket) == null) {
+        if (tickets.put(server, new Ticket(ticket, connection)) == null) {
             Workers.startVirtual("admit-chunkserver", () -> run(server));
+        }
+        Long previous = admitted.get(server);
+        if (previous != null && previous != connection && previous >>> Short.SIZE == connection >>> Short.SIZE) {
+            Workers.startVirtual("reset-chunkserver", () -> resetIfStillHeld(server, previous));
+        }
+    }
+
+    /**
+     * A host can boot before mfsmaster has noticed its failure. Clients would read its old copies until the previous
+     * connection times out.
+     */
+    private void resetIfStillHeld(String server, long previous) throws InterruptedException {
+        try {
+            if (!closed.await(ANSWER_TIME.toMillis(), TimeUnit.MILLISECONDS)
+                    && ticketOf(server) != 0
+                    && master.reset(previous)) {
+                LOG.log(Level.INFO, "reset the previous connection of chunkserver {0}, which has returned", server);
+            }
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not reset the connection of chunkserver {0}: {1}", server, e.getMessage());
         }
     }
 
@@ -97,13 +137,18 @@ public final class Admission {
     }
 
     private synchronized long ticketOf(String server) {
-        return tickets.getOrDefault(server, 0L);
+        return tickets.getOrDefault(server, new Ticket(0, 0)).number;
     }
 
     /** A later connection can be that of another process, so it needs a new check. */
     private synchronized boolean admitIfLatest(String server, long ticket) {
-        if (!tickets.remove(server, ticket)) {
+        Ticket latest = tickets.get(server);
+        if (latest == null || latest.number != ticket) {
             return false;
+        }
+        tickets.remove(server);
+        if (suspects.servers().contains(server) || admitted.size() < MAX_CHUNKSERVERS) {
+            admitted.put(server, latest.connection);
         }
         verifier.setHeld(server, false);
         if (closed.getCount() > 0) {

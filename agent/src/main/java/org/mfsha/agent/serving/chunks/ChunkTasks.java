@@ -19,12 +19,15 @@ import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.tasks.LeaderContext;
 import org.mfsha.agent.serving.tasks.Leadership.Entry;
 import org.mfsha.agent.serving.tasks.Leadership.Kind;
+import org.mfsha.agent.serving.vip.MasterConnections;
 import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.status.FileSystemStatus;
 import org.mfsha.agent.status.PeerCounts;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Interposer;
+import org.mfsha.linux.net.TcpConnections;
+import org.mfsha.moosefs.recovery.deletions.Deletion;
 import org.mfsha.moosefs.recovery.deletions.DeletionCheck;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 import org.mfsha.moosefs.wire.ChunkserverList;
@@ -96,14 +99,28 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
                     promoted.master().reload();
                 });
         var admission = new Admission(
-                context.copies(), new AdmittingMaster(promoted.master().interposer(), endpoint), closed);
+                context.copies(),
+                new AdmittingMaster(promoted.master().interposer(), endpoint, virtualIp.connections()),
+                closed);
         return new ChunkTasks(placeholders, monitor, verifier, unverified, moving, context.deletions(), admission);
     }
 
-    private record AdmittingMaster(Interposer interposer, MasterEndpoint endpoint) implements Admission.Master {
+    private record AdmittingMaster(Interposer interposer, MasterEndpoint endpoint, MasterConnections connections)
+            implements Admission.Master {
         @Override
         public void admit(long ticket) {
             interposer.admit(ticket);
+        }
+
+        @Override
+        public boolean reset(long connection) throws IOException {
+            for (TcpConnections.Connection open : connections.chunkserverConnections()) {
+                InetSocketAddress peer = open.remote();
+                if (Deletion.connectionOf(peer.getAddress().getAddress(), peer.getPort()) == connection) {
+                    return TcpConnections.reset(open);
+                }
+            }
+            return false;
         }
 
         @Override

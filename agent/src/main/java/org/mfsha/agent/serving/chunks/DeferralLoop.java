@@ -76,7 +76,8 @@ final class DeferralLoop implements LeaderTask {
             case InterposerEvent.RegistrationStopped(long connection, long turnEnd) ->
                 pacing.onStopped(connection, turnEnd, BootClock.nanos());
             case InterposerEvent.RegistrationRefused refused -> moving.onRefused(refused.source(), BootClock.nanos());
-            case InterposerEvent.RegistrationHeld held -> admission.onHeld(held.announced(), held.ticket());
+            case InterposerEvent.RegistrationHeld held ->
+                admission.onHeld(held.announced(), held.connection(), held.ticket());
         }
     }
 

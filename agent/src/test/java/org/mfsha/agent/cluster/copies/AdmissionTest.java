@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
@@ -49,6 +50,7 @@ final class AdmissionTest implements Admission.Master {
     /** The value on the lost chunkserver when each ticket was admitted. */
     private final Map<Long, Integer> admitted = new ConcurrentHashMap<>();
 
+    private final Set<Long> resetConnections = ConcurrentHashMap.newKeySet();
     private volatile boolean hasLease = true;
 
     AdmissionTest() throws IOException {}
@@ -63,9 +65,9 @@ final class AdmissionTest implements Admission.Master {
         var admission = new Admission(agentThatSawAWrite(), this, stop);
         lost.isScanning = true;
         lost.reboot(OLD);
-        admission.onHeld(lost.address(), 1);
-        admission.onHeld(survivor.address(), 2);
-        admission.onHeld(lost.address(), 3);
+        admission.onHeld(lost.address(), 1, 1);
+        admission.onHeld(survivor.address(), 2, 2);
+        admission.onHeld(lost.address(), 3, 3);
         Await.until("the survivor's admission", () -> admitted.containsKey(2L));
         lost.isScanning = false;
 
@@ -75,12 +77,26 @@ final class AdmissionTest implements Admission.Master {
     }
 
     @Test
+    void previousConnectionOfReturningChunkserverIsReset() throws Exception {
+        var admission = new Admission(agentThatSawAWrite(), this, stop);
+        admission.onHeld(lost.address(), 1, 1);
+        admission.onHeld(survivor.address(), 2, 2);
+        Await.until("the admissions", () -> admitted.size() == 2);
+        lost.isScanning = true;
+        lost.reboot(OLD);
+        admission.onHeld(survivor.address(), (1L << Short.SIZE) | 3, 3);
+        admission.onHeld(lost.address(), 4, 4);
+
+        Await.asserted("the reset", () -> assertThat(resetConnections).containsExactly(1L));
+    }
+
+    @Test
     void agentThatStartsAfterThePowerFailureLearnsOfItFromItsPeer() throws Exception {
         agentThatSawAWrite().addHandlers(peer, stop);
         lost.reboot(OLD);
         CopyVerifier started = start(List.of(new NodeId("m1")));
 
-        new Admission(started, this, stop).onHeld(lost.address(), 1);
+        new Admission(started, this, stop).onHeld(lost.address(), 1, 1);
         Await.asserted("the admission", () -> assertThat(admitted).containsEntry(1L, NEW));
     }
 
@@ -106,7 +122,7 @@ final class AdmissionTest implements Admission.Master {
         lost.value = OLD;
         survivor.value = NEW;
         CopyVerifier started = start(List.of());
-        new Admission(started, this, stop).onHeld(lost.address(), 1);
+        new Admission(started, this, stop).onHeld(lost.address(), 1, 1);
         Await.asserted("the admission", () -> assertThat(admitted).containsEntry(1L, NEW));
         Await.until("the removal of the file", () -> Files.notExists(directory.resolve("suspect-copies")));
     }
@@ -142,6 +158,11 @@ final class AdmissionTest implements Admission.Master {
     @Override
     public void admit(long ticket) {
         admitted.put(ticket, lost.value);
+    }
+
+    @Override
+    public boolean reset(long connection) {
+        return resetConnections.add(connection);
     }
 
     @Override
