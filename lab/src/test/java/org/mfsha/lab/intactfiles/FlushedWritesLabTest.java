@@ -13,12 +13,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.ClientTools;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostDisk;
@@ -39,6 +41,7 @@ import org.mfsha.moosefs.wire.ChunkserverProbe;
  */
 @Tag("long")
 @RequiresLab
+@Timeout(value = 1, unit = TimeUnit.HOURS) // Each step has its own timeout.
 class FlushedWritesLabTest {
     private static final int FILES = 40;
     private static final int CUTS = Integer.getInteger("mfsha.cuts", 2);
