@@ -581,7 +581,11 @@ public final class StandbyController {
             return; // The standby has already been stopped, so the other replicas may still be needed.
         }
         epochUndo.writePending(); // Write pending markers first, so that they move with their directories.
-        for (Path other : store.replicaDirsExcept(List.of(current.replica().directory()))) {
+        Path directory = current.replica().directory();
+        for (Path other : store.replicaDirsExcept(List.of(directory))) {
+            if (isBuildingReplica() && other.compareTo(directory) > 0) {
+                continue; // A standby that is outdated from its start already has a successor in preparation.
+            }
             LOG.log(Level.INFO, "moved a replaced replica to {0}", store.archive(other, "replaced"));
         }
     }
