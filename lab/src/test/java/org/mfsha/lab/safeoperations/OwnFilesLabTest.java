@@ -3,6 +3,8 @@ package org.mfsha.lab.safeoperations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.mfsha.lab.system.HostProcess;
+import org.mfsha.lab.system.Signals;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +58,7 @@ class OwnFilesLabTest {
     }
 
     @Test
-    void refusedHostStaysRefusedAfterTakeoverAndAfterRestartWithEditedFiles() throws Exception {
+    void refusedHostStaysRefusedAfterTakeoverAndAfterReloadOrRestartWithEditedFiles() throws Exception {
         prepare(1);
         cluster.restoreSteadyState();
         AgentStatus first = cluster.leader();
@@ -68,6 +70,14 @@ class OwnFilesLabTest {
         assertOnlyFirstClientIsAdmitted();
         assertThat(exports("m2")).hasContent(RESTRICTED);
         assertThat(lab.host("m2").etc("mfsexports.cfg.local.1")).hasContent(OPEN);
+
+        Files.writeString(exports("m2"), OPEN);
+        for (ProcessSelector program : List.of(ProcessSelector.MFSMASTER, ProcessSelector.AGENT)) {
+            Signals.HUP.send(
+                    lab.processes("m2", program).stream().map(HostProcess::pid).toList());
+        }
+        cluster.awaitProblem("m2", "config-not-applied", "mfsexports.cfg");
+        assertOnlyFirstClientIsAdmitted();
 
         Files.writeString(exports("m1"), OPEN);
         Files.delete(exports("m2"));
