@@ -24,8 +24,9 @@ import picocli.CommandLine.Parameters;
                     + " shows the mounts and the locked files. It refuses, with exit status 1, if any node sees a sign"
                     + " of life. A node that reboots releases its own locks, and does not need this command.",
             "",
-            "MAKE SURE THAT THE HOST IS OFF. If it is only cut off, its programs keep running without their locks. Its"
-                + " mounts are refused when it returns, but a write that has begun can still reach the chunkservers.",
+            "MAKE SURE THAT THE HOST IS OFF. If it is only cut off, its programs keep running without their locks. "
+                    + "Its mounts are refused when it returns, but a write that has begun can still reach the "
+                    + "chunkservers.",
             ""
         })
 final class EvictCommand extends AgentCommand {

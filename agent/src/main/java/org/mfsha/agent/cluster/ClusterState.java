@@ -1,9 +1,9 @@
 package org.mfsha.agent.cluster;
 
-import org.mfsha.core.history.Lineage;
 import java.time.Duration;
 import java.util.Optional;
 import org.mfsha.agent.config.Key;
+import org.mfsha.core.history.Lineage;
 
 /**
  * This node's knowledge of the cluster, for decisions that combine several tables. Code that reads only some of them

@@ -1,19 +1,19 @@
 package org.mfsha.agent.master;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import java.util.stream.Stream;
-import java.nio.file.LinkOption;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.storage.Ownership;

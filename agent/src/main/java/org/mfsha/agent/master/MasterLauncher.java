@@ -2,7 +2,6 @@ package org.mfsha.agent.master;
 
 import static java.util.Objects.requireNonNull;
 
-import org.mfsha.agent.config.SharedConfig;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -27,6 +26,7 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.linux.Processes;

@@ -1,6 +1,5 @@
 package org.mfsha.agent.role;
 
-import org.mfsha.core.history.Lineage;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -21,6 +20,7 @@ import org.mfsha.agent.replication.state.ReplicaState;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.status.NodeReport.Serving;
 import org.mfsha.agent.status.Problem;
+import org.mfsha.core.history.Lineage;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.moosefs.files.ChangelogEntry;

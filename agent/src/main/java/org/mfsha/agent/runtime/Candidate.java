@@ -1,6 +1,5 @@
 package org.mfsha.agent.runtime;
 
-import org.mfsha.agent.status.ProblemSource;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -53,6 +52,7 @@ import org.mfsha.agent.serving.vip.VirtualIpMonitor;
 import org.mfsha.agent.status.ArchiveStatus;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemRegistry;
+import org.mfsha.agent.status.ProblemSource;
 import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.agent.transport.RejectedPeer;

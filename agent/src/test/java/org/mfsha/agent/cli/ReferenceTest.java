@@ -64,15 +64,15 @@ final class ReferenceTest {
                                     .message()));
         }
         return """
-            # Reference
+                # Reference
 
-            This file is generated from the program, like the manual pages `mfsha(8)` and `mfsha.cfg(5)`. Do not \
-            edit it: `ReferenceTest` regenerates it.
+                This file is generated from the program, like the manual pages `mfsha(8)` and `mfsha.cfg(5)`. Do not \
+                edit it: `ReferenceTest` regenerates it.
 
-            [Commands](#commands), [exit status](#exit-status), [files](#files), [configuration](#configuration), \
-            [JSON output](#json-output), [hooks](#hooks),
-            [metrics](#metrics), [doctor findings](#doctor-findings)
+                [Commands](#commands), [exit status](#exit-status), [files](#files), [configuration](#configuration), \
+                [JSON output](#json-output), [hooks](#hooks),
+                [metrics](#metrics), [doctor findings](#doctor-findings)
 
-            """ + page;
+                """ + page;
     }
 }

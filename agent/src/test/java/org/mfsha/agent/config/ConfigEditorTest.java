@@ -12,12 +12,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class ConfigEditorTest {
     private static final String TEXT = """
-        # ours, do not touch
-        NODE_NAME = m1
-          CANDIDATES=m1@10.0.0.1   # the first is preferred
-        # the next one only votes
-        # WITNESSES = w1@10.0.0.3
-        """;
+            # ours, do not touch
+            NODE_NAME = m1
+              CANDIDATES=m1@10.0.0.1   # the first is preferred
+            # the next one only votes
+            # WITNESSES = w1@10.0.0.3
+            """;
 
     @TempDir
     private Path directory;
@@ -27,12 +27,12 @@ final class ConfigEditorTest {
         assertThat(ConfigEditor.update(
                         TEXT, Map.of("CANDIDATES", "m1@10.0.0.1, m2@10.0.0.2", "WITNESSES", "w2@10.0.0.4")))
                 .isEqualTo("""
-                    # ours, do not touch
-                    NODE_NAME = m1
-                      CANDIDATES=m1@10.0.0.1, m2@10.0.0.2   # the first is preferred
-                    # the next one only votes
-                    WITNESSES = w2@10.0.0.4
-                    """);
+                        # ours, do not touch
+                        NODE_NAME = m1
+                          CANDIDATES=m1@10.0.0.1, m2@10.0.0.2   # the first is preferred
+                        # the next one only votes
+                        WITNESSES = w2@10.0.0.4
+                        """);
     }
 
     @Test

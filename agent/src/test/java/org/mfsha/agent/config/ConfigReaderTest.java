@@ -18,11 +18,11 @@ import org.mfsha.moosefs.config.MasterPorts;
 
 final class ConfigReaderTest {
     private static final String VALID_CONFIG = """
-        NODE_NAME = m1
-        CANDIDATES = m1@10.77.0.11, m2@10.77.0.12
-        WITNESSES = w1@10.77.0.21
-        VIRTUAL_IP = 10.77.0.100/24
-        """;
+            NODE_NAME = m1
+            CANDIDATES = m1@10.77.0.11, m2@10.77.0.12
+            WITNESSES = w1@10.77.0.21
+            VIRTUAL_IP = 10.77.0.100/24
+            """;
 
     @TempDir
     private Path directory;
@@ -172,9 +172,9 @@ final class ConfigReaderTest {
     @Test
     void parsesArchiveLimitsWithMooseFsSizeUnits() throws Exception {
         Config config = read(VALID_CONFIG + """
-            ARCHIVE_KEEP_DAYS = 90
-            ARCHIVE_MAX_SIZE = 1.5TB
-            """);
+                ARCHIVE_KEEP_DAYS = 90
+                ARCHIVE_MAX_SIZE = 1.5TB
+                """);
 
         assertThat(config.value(Key.ARCHIVE_KEEP_DAYS)).isEqualTo(90);
         assertThat(config.value(Key.ARCHIVE_MAX_SIZE)).isEqualTo(1_500_000_000_000L);
@@ -183,10 +183,10 @@ final class ConfigReaderTest {
     @Test
     void reportsAllInvalidArchiveLimits() throws Exception {
         assertThat(problems(VALID_CONFIG + """
-            ARCHIVE_KEEP_DAYS = 0
-            ARCHIVE_MAX_SIZE = 1MiB
-            ARCHIVE_CHECKPOINT_HOURS = daily
-            """))
+                        ARCHIVE_KEEP_DAYS = 0
+                        ARCHIVE_MAX_SIZE = 1MiB
+                        ARCHIVE_CHECKPOINT_HOURS = daily
+                        """))
                 .containsExactly(
                         "5: ARCHIVE_KEEP_DAYS = 0 is not an integer in the range 1 to 36500; the default is 30",
                         "6: ARCHIVE_MAX_SIZE = 1MiB is not a valid size of at least "
@@ -329,15 +329,15 @@ final class ConfigReaderTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        DETECTION_MILLIS = 499                          | DETECTION_MILLIS = 499 is less than LEASE_MILLIS
-        DATA_PATH = var/lib                             | is not an absolute path
-        DATA_PATH = /var/lib/mfs/ha                     | overlap
-        CONTROL_SOCKET = /a/b/../../control.sock/%s     | a path of at most 107 bytes
-        INTERFACE = eth7                                | interface eth7 does not exist on this host
-        INTERFACE = eth1                                | outside the subnet of interface eth1 (10.88.0.1/24)
-        REPLICA_MAX_AGE_HOURS = 121                       | is not an integer in the range 1 to 120
-        NODE_NAME = m2                                  | is already set on line 1
-        """)
+            DETECTION_MILLIS = 499                          | DETECTION_MILLIS = 499 is less than LEASE_MILLIS
+            DATA_PATH = var/lib                             | is not an absolute path
+            DATA_PATH = /var/lib/mfs/ha                     | overlap
+            CONTROL_SOCKET = /a/b/../../control.sock/%s     | a path of at most 107 bytes
+            INTERFACE = eth7                                | interface eth7 does not exist on this host
+            INTERFACE = eth1                                | outside the subnet of interface eth1 (10.88.0.1/24)
+            REPLICA_MAX_AGE_HOURS = 121                       | is not an integer in the range 1 to 120
+            NODE_NAME = m2                                  | is already set on line 1
+            """)
     void rejectsInvalidSetting(String line, String expected) throws Exception {
         assertThat(problems(VALID_CONFIG + line.formatted("x".repeat(100)) + "\n"))
                 .anyMatch(problem -> problem.contains(expected));
@@ -345,18 +345,18 @@ final class ConfigReaderTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        m2@10.77.0.12   | m1@10.77.0.12     | node name m1 is used more than once
-        m2@10.77.0.12   | m2@10.77.0.11     | has the same address as m1
-        m2@10.77.0.12   | m2@host.example   | host.example' is not a valid IP address
-        m2@10.77.0.12   | m2                | is not in the form NAME@ADDRESS
-        m2@10.77.0.12   | m2@10.77.0.256    | 10.77.0.256' is not a valid IP address
-        m2@10.77.0.12   | m 2@10.77.0.12    | is not a valid node name
-        m1@10.77.0.11,  | x@10.77.0.11,     | NODE_NAME = m1 is not listed in CANDIDATES, WITNESSES or
-        10.77.0.100/24  | 10.77.0.12/24     | VIRTUAL_IP is also the address of node m2
-        10.77.0.100/24  | 10.77.0.100       | is not in the form ADDRESS/PREFIX
-        10.77.0.100/24  | 10.77.0.100/33    | is not in the form ADDRESS/PREFIX
-        10.77.0.100/24  | 10.78.0.100/24    | outside the subnet of interface eth0 (10.77.0.11/24)
-        """)
+            m2@10.77.0.12   | m1@10.77.0.12     | node name m1 is used more than once
+            m2@10.77.0.12   | m2@10.77.0.11     | has the same address as m1
+            m2@10.77.0.12   | m2@host.example   | host.example' is not a valid IP address
+            m2@10.77.0.12   | m2                | is not in the form NAME@ADDRESS
+            m2@10.77.0.12   | m2@10.77.0.256    | 10.77.0.256' is not a valid IP address
+            m2@10.77.0.12   | m 2@10.77.0.12    | is not a valid node name
+            m1@10.77.0.11,  | x@10.77.0.11,     | NODE_NAME = m1 is not listed in CANDIDATES, WITNESSES or
+            10.77.0.100/24  | 10.77.0.12/24     | VIRTUAL_IP is also the address of node m2
+            10.77.0.100/24  | 10.77.0.100       | is not in the form ADDRESS/PREFIX
+            10.77.0.100/24  | 10.77.0.100/33    | is not in the form ADDRESS/PREFIX
+            10.77.0.100/24  | 10.78.0.100/24    | outside the subnet of interface eth0 (10.77.0.11/24)
+            """)
     void rejectsInvalidMemberOrVirtualIp(String original, String replacement, String expected) throws Exception {
         assertThat(problems(VALID_CONFIG.replace(original, replacement)))
                 .anyMatch(problem -> problem.contains(expected));

@@ -7,7 +7,6 @@ import static org.mfsha.agent.runtime.CandidateFixture.elected;
 import static org.mfsha.agent.runtime.CandidateFixture.endOfChangelog;
 import static org.mfsha.agent.runtime.CandidateFixture.inHours;
 
-import org.mfsha.agent.cluster.InstalledConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +18,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.InstalledConfig;
 import org.mfsha.agent.config.ElectionMode;
 import org.mfsha.agent.runtime.CandidateFixture.Settings;
 import org.mfsha.agent.status.Problem;

@@ -11,25 +11,25 @@ public final class ProblemsPage {
     private static final Path DOCS = Path.of(System.getProperty("mfsha.root"), "docs");
 
     private static final String INTRODUCTION = """
-        # Problem IDs
+            # Problem IDs
 
-        This file is generated from `ProblemId`. Do not edit it: `ProblemIdTest` regenerates it.
+            This file is generated from `ProblemId`. Do not edit it: `ProblemIdTest` regenerates it.
 
-        Every problem of `mfsha status` and every finding of `mfsha doctor` has a stable ID. Use it in scripts,
-        because messages can change. JSON output and the metric `mfsha_problems` have it as `id`. The manual lists
-        the [findings that only the doctor reports](manual.md#doctor-findings).
+            Every problem of `mfsha status` and every finding of `mfsha doctor` has a stable ID. Use it in scripts,
+            because messages can change. JSON output and the metric `mfsha_problems` have it as `id`. The manual lists
+            the [findings that only the doctor reports](manual.md#doctor-findings).
 
-        Each problem has a subject, a summary and a remedy. The subject is the node or host that has the problem.
-        In the entries below, "this node" is the node that has detected it, which can be another one. All nodes
-        list a problem, unless its entry states otherwise.
+            Each problem has a subject, a summary and a remedy. The subject is the node or host that has the problem.
+            In the entries below, "this node" is the node that has detected it, which can be another one. All nodes
+            list a problem, unless its entry states otherwise.
 
-        Work through the status from the top: lost or endangered data comes first, then outages. Causes come before
-        their consequences. `mfsha status` and the status page show a consequence below its cause, and without a
-        remedy, if it needs no action of its own. JSON and the metrics list each problem separately.
+            Work through the status from the top: lost or endangered data comes first, then outages. Causes come before
+            their consequences. `mfsha status` and the status page show a consequence below its cause, and without a
+            remedy, if it needs no action of its own. JSON and the metrics list each problem separately.
 
-        Where a remedy requires a restart of the agent,
-        [step down first](../guide/maintenance.md#restart-only-a-service).
-        """;
+            Where a remedy requires a restart of the agent,
+            [step down first](../guide/maintenance.md#restart-only-a-service).
+            """;
 
     private ProblemsPage() {}
 

@@ -102,25 +102,25 @@ final class StatusTest {
     @Test
     void rendersLeaderNodesTakeoverAndProblems() {
         assertThat(StatusText.render(status(Optional.of("m1")))).isEqualTo("""
-            Leader:     m1, epoch 4
-            Virtual IP: 10.77.0.100/24 on m1
-            In sync:    none; replication is asynchronous
+                Leader:     m1, epoch 4
+                Virtual IP: 10.77.0.100/24 on m1
+                In sync:    none; replication is asynchronous
 
-            Chunkservers: unknown
-            Mounts:       unknown
-            Chunks:       unknown
+                Chunkservers: unknown
+                Mounts:       unknown
+                Chunks:       unknown
 
-            Node       Kind       Role        Ready  Position   Lag           Last seen  Clock offset
-            m1 (here)  candidate  leader      yes    4:1234567  0 entries     -          -
-            m2         candidate  rebuilding  NO     4:1230000  4567 entries  85 ms ago  -3 ms
+                Node       Kind       Role        Ready  Position   Lag           Last seen  Clock offset
+                m1 (here)  candidate  leader      yes    4:1234567  0 entries     -          -
+                m2         candidate  rebuilding  NO     4:1230000  4567 entries  85 ms ago  -3 ms
 
-            Last takeover: epoch 4, m1 from m2, lease lost, 2026-01-01T00:00:00Z
-              serving after 81.0 ms; 1 changes were LOST
+                Last takeover: epoch 4, m1 from m2, lease lost, 2026-01-01T00:00:00Z
+                  serving after 81.0 ms; 1 changes were LOST
 
-            Problems:
-              - [config-warning] mfsexports.cfg, line 3: unknown option
-                see /usr/share/doc/mfsha/docs/guide/change-settings.md
-            """);
+                Problems:
+                  - [config-warning] mfsexports.cfg, line 3: unknown option
+                    see /usr/share/doc/mfsha/docs/guide/change-settings.md
+                """);
     }
 
     @Test
@@ -164,13 +164,13 @@ final class StatusTest {
     @Test
     void rendersTakeoverWithPhasesAndLostChanges() {
         assertThat(StatusText.render(TAKEOVER)).isEqualTo("""
-            epoch 4, m1 from m2, lease lost, 2026-01-01T00:00:00Z
-                    51.3 ms  fence in time
-                    29.7 ms  gate
-                    81.0 ms  total until mfsmaster was listening
-              1 changes were LOST:
-                CREATE /a/b
-            """);
+                epoch 4, m1 from m2, lease lost, 2026-01-01T00:00:00Z
+                        51.3 ms  fence in time
+                        29.7 ms  gate
+                        81.0 ms  total until mfsmaster was listening
+                  1 changes were LOST:
+                    CREATE /a/b
+                """);
     }
 
     private static Status paused(PauseView.Phase phase) {
@@ -218,12 +218,12 @@ final class StatusTest {
     @Test
     void rendersPauseWithExpiryUserAndReason() {
         assertThat(StatusText.render(paused(PauseView.Phase.PAUSED))).startsWith("""
-            Leader:     m1, epoch 4
-            Virtual IP: 10.77.0.100/24 on m1
-            In sync:    none; replication is asynchronous
-            Paused:     until 2026-01-01T01:00:00Z (59 min left); failover is disabled, and m1 remains the leader \
-            even without a quorum [root@m2: a new switch]
-            """);
+                Leader:     m1, epoch 4
+                Virtual IP: 10.77.0.100/24 on m1
+                In sync:    none; replication is asynchronous
+                Paused:     until 2026-01-01T01:00:00Z (59 min left); failover is disabled, and m1 remains the leader \
+                even without a quorum [root@m2: a new switch]
+                """);
         assertThat(StatusText.render(paused(PauseView.Phase.VOTER_PAUSED)))
                 .contains("the paused leader m1 is unreachable");
     }
@@ -265,11 +265,11 @@ final class StatusTest {
         Status status = StatusExamples.recovering(status(Optional.of("m1")), StatusExamples.registering(9_000));
 
         assertThat(StatusText.render(status)).contains("""
-            Recovery:   registering chunks, 8,400,000 of 20,000,000 copies (42%), about 15 s remaining (paced to \
-            serve clients first)
-                        chunkservers: 3 of 4, proxied clients: 12, delayed requests: 5 now, 130 in total
-                        waiting for chunkservers to register their chunks
-            """);
+                Recovery:   registering chunks, 8,400,000 of 20,000,000 copies (42%), about 15 s remaining (paced to \
+                serve clients first)
+                            chunkservers: 3 of 4, proxied clients: 12, delayed requests: 5 now, 130 in total
+                            waiting for chunkservers to register their chunks
+                """);
         assertThat(RecordJson.toLine(status)).contains("\"recovery\":{\"active\":true,");
         assertThat(roundTrip(status).recovery()).contains(StatusExamples.registering(9_000));
     }
@@ -282,18 +282,18 @@ final class StatusTest {
 
         assertThat(StatusText.render(succeeded)).isEqualTo(StatusText.render(plain));
         assertThat(StatusText.render(failed)).contains("""
-            Recovery:   completed in 31 s; registration took 26 s, 19,999,999 of 20,000,000 copies (99%)
-                        proxy failed: no nft_ct
-            """);
+                Recovery:   completed in 31 s; registration took 26 s, 19,999,999 of 20,000,000 copies (99%)
+                            proxy failed: no nft_ct
+                """);
     }
 
     @Test
     void historyShowsTheOutcomeOfTheRecovery() {
         assertThat(history(StatusExamples.recovered(Optional.of("no nft_ct")))).contains("""
-              recovery completed in 31 s; registration took 26 s, 19,999,999 of 20,000,000 copies (99%)
-              proxied clients: 14, delayed requests: 250, resolved creates: 2
-              proxy failed: no nft_ct
-            """);
+                  recovery completed in 31 s; registration took 26 s, 19,999,999 of 20,000,000 copies (99%)
+                  proxied clients: 14, delayed requests: 250, resolved creates: 2
+                  proxy failed: no nft_ct
+                """);
         assertThat(history(StatusExamples.registering(9_000)))
                 .contains("recovery interrupted by the next takeover after 9000 ms; registration did not finish");
     }

@@ -184,7 +184,7 @@ class FlushedWritesLabTest {
         long start = System.nanoTime();
         // A host can boot before mfsmaster misses it. Its copies matter once the chunkserver has found them.
         Await.until("the scan of " + victim, Cluster.TIMEOUT, () -> hasScanned(victim));
-        Await.until("all copies to be valid", Cluster.TIMEOUT, () -> validCopies() == FILES * copies);
+        Await.until("all copies to be valid", Cluster.TIMEOUT, () -> validCopies() == (long) FILES * copies);
         int old = countCopies(victim, marker("old"));
         System.out.printf(
                 "%s: %d of %d copies lost writes; %d old ones were valid, %d ms after the boot%n",

@@ -27,20 +27,20 @@ class AnsibleGuideLabTest {
 
     /** A mount in MooseFS's own notation, a service that would also start without it, and a file with one copy. */
     private static final String INSTALL_APPLICATION = """
-        mkdir -p /mnt/mfs
-        echo 'mfsmaster: /mnt/mfs moosefs _netdev 0 0' >/etc/fstab
-        cat >/etc/systemd/system/app.service <<END
-        [Service]
-        ExecStartPre=sh -c 'echo started | dd of=/mnt/mfs/starts oflag=append conv=notrunc,fsync'
-        ExecStart=sh -c 'exec sleep infinity </mnt/mfs/starts'
-        [Install]
-        WantedBy=multi-user.target
-        END
-        systemctl daemon-reload; systemctl start /mnt/mfs; systemctl enable --now app
-        cd /mnt/mfs
-        mfscreatesclass -M /mnt/mfs -K 1 scratch
-        touch single; mfssetsclass scratch single; echo data >single
-        """;
+            mkdir -p /mnt/mfs
+            echo 'mfsmaster: /mnt/mfs moosefs _netdev 0 0' >/etc/fstab
+            cat >/etc/systemd/system/app.service <<END
+            [Service]
+            ExecStartPre=sh -c 'echo started | dd of=/mnt/mfs/starts oflag=append conv=notrunc,fsync'
+            ExecStart=sh -c 'exec sleep infinity </mnt/mfs/starts'
+            [Install]
+            WantedBy=multi-user.target
+            END
+            systemctl daemon-reload; systemctl start /mnt/mfs; systemctl enable --now app
+            cd /mnt/mfs
+            mfscreatesclass -M /mnt/mfs -K 1 scratch
+            touch single; mfssetsclass scratch single; echo data >single
+            """;
 
     private Hosts hosts;
 

@@ -46,46 +46,46 @@ class AnsibleLabTest {
 
     /** Prints everything that the role could change on a host. */
     private static final String SNAPSHOT = """
-        find /etc/mfs /etc/systemd/system /var/cache/mfsha.deb /var/lib/dpkg/status -printf '%p %s %T@\\n' 2>&1 || \
-        true
-        ls -d /var/lib/mfsha 2>&1 || true
-        systemctl show --property=InvocationID mfsha moosefs-master
-        """;
+            find /etc/mfs /etc/systemd/system /var/cache/mfsha.deb /var/lib/dpkg/status -printf '%p %s %T@\\n' 2>&1 || \
+            true
+            ls -d /var/lib/mfsha 2>&1 || true
+            systemctl show --property=InvocationID mfsha moosefs-master
+            """;
 
     private static final String START_CHUNKSERVER_AND_CLIENT = """
-        install -d -o mfs -g mfs /srv/chunks /mnt/mfs
-        echo /srv/chunks >/etc/mfs/mfshdd.cfg
-        printf 'MASTER_RECONNECTION_DELAY = 1\\nBIND_HOST = 10.77.0.21\\n' >/etc/mfs/mfschunkserver.cfg
-        systemd-run --quiet --unit=chunkserver mfschunkserver -f
-        mfsmount /mnt/mfs >/dev/null 2>&1
-        echo existing >/mnt/mfs/existing
-        sync /mnt/mfs/existing
-        """;
+            install -d -o mfs -g mfs /srv/chunks /mnt/mfs
+            echo /srv/chunks >/etc/mfs/mfshdd.cfg
+            printf 'MASTER_RECONNECTION_DELAY = 1\\nBIND_HOST = 10.77.0.21\\n' >/etc/mfs/mfschunkserver.cfg
+            systemd-run --quiet --unit=chunkserver mfschunkserver -f
+            mfsmount /mnt/mfs >/dev/null 2>&1
+            echo existing >/mnt/mfs/existing
+            sync /mnt/mfs/existing
+            """;
 
     /** Writes files until it is stopped, and then verifies them through a new mount. Exits at the first error. */
     private static final String WORKLOAD = """
-        count=0
-        until [ -e /root/stop ]; do
-            count=$((count + 1))
-            echo $count | dd of=/mnt/mfs/new conv=fsync status=none
-            mv /mnt/mfs/new /mnt/mfs/$count
-            sleep 0.1
-        done
-        mkdir /mnt/second
-        mfsmount /mnt/second >/dev/null 2>&1
-        cd /mnt/second
-        [ "$(seq $count | xargs cat)" = "$(seq $count)" ]
-        echo "verified $count files and the $(cat existing) file"
-        """;
+            count=0
+            until [ -e /root/stop ]; do
+                count=$((count + 1))
+                echo $count | dd of=/mnt/mfs/new conv=fsync status=none
+                mv /mnt/mfs/new /mnt/mfs/$count
+                sleep 0.1
+            done
+            mkdir /mnt/second
+            mfsmount /mnt/second >/dev/null 2>&1
+            cd /mnt/second
+            [ "$(seq $count | xargs cat)" = "$(seq $count)" ]
+            echo "verified $count files and the $(cat existing) file"
+            """;
 
     /** Repacks the package with a higher version. The arguments are a version suffix and a sed script for the unit. */
     private static final String REPACK = """
-        dpkg-deb --raw-extract /root/mfsha.deb /root/tree
-        sed -i "s/^Version: .*/&+$0/" /root/tree/DEBIAN/control
-        sed -i "$1" /root/tree/usr/lib/systemd/system/mfsha.service
-        dpkg-deb -Znone --build /root/tree /root/mfsha-$0.deb
-        rm -r /root/tree
-        """;
+            dpkg-deb --raw-extract /root/mfsha.deb /root/tree
+            sed -i "s/^Version: .*/&+$0/" /root/tree/DEBIAN/control
+            sed -i "$1" /root/tree/usr/lib/systemd/system/mfsha.service
+            dpkg-deb -Znone --build /root/tree /root/mfsha-$0.deb
+            rm -r /root/tree
+            """;
 
     private Hosts hosts;
     private Playbook playbook;

@@ -35,49 +35,49 @@ class FirstMonthLabTest {
 
     /** Writes files and a log, and records on the local disk what fsync has confirmed, and any error. */
     private static final String INSTALL_APPLICATION = """
-        mkdir -p /mnt/mfs && { ! mountpoint -q /mnt/mfs || umount /mnt/mfs; }
-        echo 'mfsmount /mnt/mfs fuse _netdev 0 0' >/etc/fstab
-        cat >/root/app <<'END'
-        cd /mnt/mfs/app
-        exec 9>>$(hostname).lock
-        flock --nonblock 9 || { echo "$(hostname).lock is locked" >&2; exit 1; }
-        while sleep 0.5; do
-            name=$(hostname)-$(date +%s%N)
-            echo $name | dd of=$name conv=fsync status=none
-            echo $name | dd of=$(hostname).log oflag=append conv=notrunc,fsync status=none
-            echo $name >>/root/confirmed
-        done
-        END
-        cat >/etc/systemd/system/app.service <<END
-        [Service]
-        ExecStart=sh -e /root/app
-        StandardError=append:/root/errors
-        [Install]
-        WantedBy=multi-user.target
-        END
-        systemctl daemon-reload && systemctl start /mnt/mfs && mkdir -p /mnt/mfs/app && systemctl enable --now app
-        """;
+            mkdir -p /mnt/mfs && { ! mountpoint -q /mnt/mfs || umount /mnt/mfs; }
+            echo 'mfsmount /mnt/mfs fuse _netdev 0 0' >/etc/fstab
+            cat >/root/app <<'END'
+            cd /mnt/mfs/app
+            exec 9>>$(hostname).lock
+            flock --nonblock 9 || { echo "$(hostname).lock is locked" >&2; exit 1; }
+            while sleep 0.5; do
+                name=$(hostname)-$(date +%s%N)
+                echo $name | dd of=$name conv=fsync status=none
+                echo $name | dd of=$(hostname).log oflag=append conv=notrunc,fsync status=none
+                echo $name >>/root/confirmed
+            done
+            END
+            cat >/etc/systemd/system/app.service <<END
+            [Service]
+            ExecStart=sh -e /root/app
+            StandardError=append:/root/errors
+            [Install]
+            WantedBy=multi-user.target
+            END
+            systemctl daemon-reload && systemctl start /mnt/mfs && mkdir -p /mnt/mfs/app && systemctl enable --now app
+            """;
 
     /** A new mount has no cache, so it reads what is stored. */
     private static final String LIST_LOSSES = """
-        confirmed=$(cat /root/confirmed); mkdir -p /mnt/new; mfsmount /mnt/new >/dev/null 2>&1; cd /mnt/new/app
-        cat $confirmed | diff - <(echo "$confirmed")
-        grep -avxFf $(hostname).log <<<"$confirmed" || true
-        cd; umount /mnt/new
-        """;
+            confirmed=$(cat /root/confirmed); mkdir -p /mnt/new; mfsmount /mnt/new >/dev/null 2>&1; cd /mnt/new/app
+            cat $confirmed | diff - <(echo "$confirmed")
+            grep -avxFf $(hostname).log <<<"$confirmed" || true
+            cd; umount /mnt/new
+            """;
 
     private static final String REINSTALL = """
-        systemctl disable --now app mfsha
-        mv /var/lib/mfsha /root/old-disk
-        rm /etc/mfs/mfsha.cfg /etc/mfs/mfsha.key /etc/mfs/mfsmaster.cfg /etc/mfs/mfsexports.cfg
-        find /srv/chunks /var/lib/mfs -mindepth 1 -delete
-        """;
+            systemctl disable --now app mfsha
+            mv /var/lib/mfsha /root/old-disk
+            rm /etc/mfs/mfsha.cfg /etc/mfs/mfsha.key /etc/mfs/mfsmaster.cfg /etc/mfs/mfsexports.cfg
+            find /srv/chunks /var/lib/mfs -mindepth 1 -delete
+            """;
 
     private static final String SWAP_DISKS = """
-        systemctl stop mfsha
-        mv /var/lib/mfsha /root/disk; mv /root/old-disk /var/lib/mfsha; mv /root/disk /root/old-disk
-        systemctl start --no-block mfsha
-        """;
+            systemctl stop mfsha
+            mv /var/lib/mfsha /root/disk; mv /root/old-disk /var/lib/mfsha; mv /root/disk /root/old-disk
+            systemctl start --no-block mfsha
+            """;
 
     private Hosts hosts;
     private GuideRunner runner;

@@ -74,35 +74,35 @@ class GuideLabTest {
      * snapshot lacks these chunks too. The local copies in /root have the expected content.
      */
     private static final String CREATE_FILES_WITH_SNAPSHOTS = """
-        mkdir -p /mnt/mfs/vm /mnt/mfs/snapshots && cd /mnt/mfs/vm
-        for offset in 0 64 128; do
-            head -c 20000 /dev/urandom | dd of=/root/disk.img bs=1M seek=$offset conv=notrunc status=none
-        done
-        head -c 20000 /dev/urandom >'/root/mail 1.db'
-        cp --sparse=always /root/disk.img '/root/mail 1.db' .
-        mfsmakesnapshot /mnt/mfs/vm /mnt/mfs/snapshots/monday
-        for file in disk.img /root/disk.img; do printf new | dd of=$file conv=notrunc,fsync status=none; done
-        printf lost | dd of=disk.img bs=64M seek=1 conv=notrunc,fsync status=none
-        printf lost | dd of='mail 1.db' conv=notrunc,fsync status=none
-        mfsmakesnapshot /mnt/mfs/vm /mnt/mfs/snapshots/tuesday
-        { mfsfileinfo disk.img | grep 'chunk 1:'; mfsfileinfo 'mail 1.db'; } | grep -oE '[0-9A-F]{16}' >/root/lost
-        """;
+            mkdir -p /mnt/mfs/vm /mnt/mfs/snapshots && cd /mnt/mfs/vm
+            for offset in 0 64 128; do
+                head -c 20000 /dev/urandom | dd of=/root/disk.img bs=1M seek=$offset conv=notrunc status=none
+            done
+            head -c 20000 /dev/urandom >'/root/mail 1.db'
+            cp --sparse=always /root/disk.img '/root/mail 1.db' .
+            mfsmakesnapshot /mnt/mfs/vm /mnt/mfs/snapshots/monday
+            for file in disk.img /root/disk.img; do printf new | dd of=$file conv=notrunc,fsync status=none; done
+            printf lost | dd of=disk.img bs=64M seek=1 conv=notrunc,fsync status=none
+            printf lost | dd of='mail 1.db' conv=notrunc,fsync status=none
+            mfsmakesnapshot /mnt/mfs/vm /mnt/mfs/snapshots/tuesday
+            { mfsfileinfo disk.img | grep 'chunk 1:'; mfsfileinfo 'mail 1.db'; } | grep -oE '[0-9A-F]{16}' >/root/lost
+            """;
 
     /** Copies what a backup job copies, and prints "complete" if that copy alone has the file "archived". */
     private static final String TRY_BACKUP = """
-        rm -rf /root/backup /var/lib/trial && mkdir /root/backup
-        cp /etc/mfs/mfsmaster.cfg /etc/mfs/mfsexports.cfg /root/backup/
-        cp -r /var/lib/mfsha/archive /root/backup/ || exit 0 # The agent has just moved a file.
-        mfsha restore --from /root/backup --latest --into /var/lib/trial || exit 0 # The archive may still be empty.
-        if grep -q archived /var/lib/trial/metadata.mfs; then echo complete; fi
-        """;
+            rm -rf /root/backup /var/lib/trial && mkdir /root/backup
+            cp /etc/mfs/mfsmaster.cfg /etc/mfs/mfsexports.cfg /root/backup/
+            cp -r /var/lib/mfsha/archive /root/backup/ || exit 0 # The agent has just moved a file.
+            mfsha restore --from /root/backup --latest --into /var/lib/trial || exit 0 # The archive may still be empty.
+            if grep -q archived /var/lib/trial/metadata.mfs; then echo complete; fi
+            """;
 
     private static final String REINSTALL = """
-        rm -rf /var/lib/mfsha /root/backup /var/lib/trial /etc/mfs/*.cfg
-        find /var/lib/mfs -mindepth 1 -delete
-        dpkg --purge mfsha
-        ssh root@w1 tar -C /root -c backup | tar -C /root -x
-        """;
+            rm -rf /var/lib/mfsha /root/backup /var/lib/trial /etc/mfs/*.cfg
+            find /var/lib/mfs -mindepth 1 -delete
+            dpkg --purge mfsha
+            ssh root@w1 tar -C /root -c backup | tar -C /root -x
+            """;
 
     private final List<String> failures = new ArrayList<>();
     private Hosts hosts;
@@ -191,11 +191,11 @@ class GuideLabTest {
         shell("w1", CREATE_FILES_WITH_SNAPSHOTS);
         for (String name : List.of("m2", "w1")) {
             shell(name, """
-                systemctl stop moosefs-chunkserver
-                for id in $(ssh root@w1 cat /root/lost); do rm /srv/chunks/*/chunk_${id}_*; done
-                rm -f /srv/chunks/.chunkdb
-                systemctl start moosefs-chunkserver
-                """);
+                    systemctl stop moosefs-chunkserver
+                    for id in $(ssh root@w1 cat /root/lost); do rm /srv/chunks/*/chunk_${id}_*; done
+                    rm -f /srv/chunks/.chunkdb
+                    systemctl start moosefs-chunkserver
+                    """);
         }
         shell("w1", "until mfscheckfile /mnt/mfs/existing | grep -E '2 (full )?copies'; do sleep 0.2; done");
 
@@ -216,17 +216,17 @@ class GuideLabTest {
     /** Gives a copy on m2 the checksums and the data of another chunk, which follow a header of 1 KiB. */
     private void replaceWrongCopies(GuideRunner runner) throws Exception {
         shell("w1", """
-            cd /mnt/mfs
-            echo old | dd of=earlier conv=fsync status=none
-            echo new | dd of=overwritten conv=fsync status=none
-            mfsfileinfo earlier overwritten | grep -oE '[0-9A-F]{16}' >/root/pair
-            """);
+                cd /mnt/mfs
+                echo old | dd of=earlier conv=fsync status=none
+                echo new | dd of=overwritten conv=fsync status=none
+                mfsfileinfo earlier overwritten | grep -oE '[0-9A-F]{16}' >/root/pair
+                """);
         shell("m2", """
-            set -- $(ssh root@w1 cat /root/pair)
-            systemctl stop moosefs-chunkserver
-            dd if=$(ls /srv/chunks/*/chunk_$1_*) of=$(ls /srv/chunks/*/chunk_$2_*) bs=1k skip=1 seek=1 conv=notrunc
-            systemctl start moosefs-chunkserver
-            """);
+                set -- $(ssh root@w1 cat /root/pair)
+                systemctl stop moosefs-chunkserver
+                dd if=$(ls /srv/chunks/*/chunk_$1_*) of=$(ls /srv/chunks/*/chunk_$2_*) bs=1k skip=1 seek=1 conv=notrunc
+                systemctl start moosefs-chunkserver
+                """);
         String awaitCopies = "until mfscheckfile /mnt/mfs/%s | grep -E '2 (full )?copies'; do sleep 0.2; done";
         shell("w1", awaitCopies.formatted("overwritten"));
 
@@ -342,10 +342,10 @@ class GuideLabTest {
 
     private String throughNewMount(String script) throws Exception {
         return shell("w1", """
-            mkdir -p /mnt/new; mfsmount /mnt/new >/dev/null 2>&1; cd /mnt/new
-            %s
-            cd; umount /mnt/new
-            """.formatted(script));
+                mkdir -p /mnt/new; mfsmount /mnt/new >/dev/null 2>&1; cd /mnt/new
+                %s
+                cd; umount /mnt/new
+                """.formatted(script));
     }
 
     private String shell(String host, String script) throws IOException, InterruptedException {

@@ -26,17 +26,17 @@ class TrashLabTest {
 
     /** Leaves an older version of a file in the trash too. */
     private static final String CREATE_TREE = """
-        umask 077
-        mkdir -p projects/private projects/empty other/projects && cd projects
-        echo old >report && rm report && echo current >report
-        echo secret >'private/a b'
-        echo long >%s
-        echo linked >first && ln first second
-        echo deleted >taken
-        ln -s report symlink && mkfifo pipe
-        echo other >../other/projects/file
-        chown -R 1000 .
-        """.formatted(LONG_NAME);
+            umask 077
+            mkdir -p projects/private projects/empty other/projects && cd projects
+            echo old >report && rm report && echo current >report
+            echo secret >'private/a b'
+            echo long >%s
+            echo linked >first && ln first second
+            echo deleted >taken
+            ln -s report symlink && mkfifo pipe
+            echo other >../other/projects/file
+            chown -R 1000 .
+            """.formatted(LONG_NAME);
 
     @Test
     void guideRestoresLatestFilesOfOneDirectoryWithoutLinksOrPermissionsOfDirectories() throws Exception {

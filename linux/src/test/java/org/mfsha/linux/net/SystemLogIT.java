@@ -11,21 +11,21 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class SystemLogIT {
     /** Logs far more than the socket's queue holds. Then empties the queue, and prints the next message. */
     private static final String PROGRAM = """
-        import ctypes, select, socket, sys, syslog
-        libc = ctypes.CDLL(None)
-        daemon = socket.socket(socket.AF_UNIX, getattr(socket, sys.argv[1]))
-        daemon.bind("/dev/log")
-        if is_stream := daemon.type == socket.SOCK_STREAM:
-            daemon.listen()
-        receive = lambda: (daemon.accept()[0] if is_stream else daemon).recv(9000)
-        for _ in range(10000):
-            libc.syslog(syslog.LOG_INFO, b"%20000d", 1)
-        while select.select([daemon], [], [], 0)[0]:
-            receive()
-        libc.openlog(b"mfsmaster", syslog.LOG_PID | syslog.LOG_PERROR, syslog.LOG_DAEMON)
-        libc.__syslog_chk(syslog.LOG_WARNING, 1, b"%s %d: 1|CREATE(1,name)", b"lost MFS change", 7)
-        print(receive().decode().rstrip(chr(0)))
-        """;
+            import ctypes, select, socket, sys, syslog
+            libc = ctypes.CDLL(None)
+            daemon = socket.socket(socket.AF_UNIX, getattr(socket, sys.argv[1]))
+            daemon.bind("/dev/log")
+            if is_stream := daemon.type == socket.SOCK_STREAM:
+                daemon.listen()
+            receive = lambda: (daemon.accept()[0] if is_stream else daemon).recv(9000)
+            for _ in range(10000):
+                libc.syslog(syslog.LOG_INFO, b"%20000d", 1)
+            while select.select([daemon], [], [], 0)[0]:
+                receive()
+            libc.openlog(b"mfsmaster", syslog.LOG_PID | syslog.LOG_PERROR, syslog.LOG_DAEMON)
+            libc.__syslog_chk(syslog.LOG_WARNING, 1, b"%s %d: 1|CREATE(1,name)", b"lost MFS change", 7)
+            print(receive().decode().rstrip(chr(0)))
+            """;
 
     @ParameterizedTest
     @ValueSource(strings = {"SOCK_DGRAM", "SOCK_STREAM"})

@@ -1,16 +1,16 @@
 package org.mfsha.agent.admin.operations;
 
-import org.mfsha.agent.config.SettingsFile;
-import org.mfsha.agent.master.MasterProgram;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.io.IOException;
 import java.util.function.Supplier;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.control.Api;
 import org.mfsha.agent.control.Caller;
 import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.master.MasterProgram;
 import org.mfsha.core.NodeId;
 
 /**

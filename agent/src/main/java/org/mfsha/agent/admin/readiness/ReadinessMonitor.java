@@ -1,6 +1,5 @@
 package org.mfsha.agent.admin.readiness;
 
-import org.mfsha.core.history.Lineage;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -25,6 +24,7 @@ import org.mfsha.agent.storage.FinalPositionFile;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;

@@ -1,6 +1,5 @@
 package org.mfsha.agent.admin.readiness;
 
-import org.mfsha.agent.config.SharedConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,6 +16,7 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.config.SharedSettings;
 import org.mfsha.agent.requests.RequestHandlers;
 import org.mfsha.agent.requests.Requester;

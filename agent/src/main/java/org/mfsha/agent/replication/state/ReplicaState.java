@@ -1,12 +1,12 @@
 package org.mfsha.agent.replication.state;
 
-import org.mfsha.core.history.Lineage;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.backup.archive.ActiveFiles;
 import org.mfsha.agent.master.standby.ReplicaLog;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ActiveMaster;
+import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.ReplicaStatus;
 

@@ -39,14 +39,14 @@ final class BootMountCheckTest {
     void namesTheLineAndOnlyTheMissingOptionsWithoutThePassword() throws Exception {
         Files.writeString(root.resolve("etc/mfs/mfsmount.cfg"), "# a,nofail\nmfsdelayedinit\n");
         DoctorReport report = report("""
-            /dev/sda1 / ext4 defaults 0 1
-            #mfsmaster: /old moosefs defaults 0 0
+                /dev/sda1 / ext4 defaults 0 1
+                #mfsmaster: /old moosefs defaults 0 0
 
-            mfsmount\t/mnt/mfs  fuse _netdev,mfspassword=secret 0 0
-            mfsmount /other fuse mfsmaster=other 0 0
-            mfsmount /manual fuse noauto 0 0
-            sshfs#mfsmaster: /ssh fuse defaults 0 0
-            """);
+                mfsmount\t/mnt/mfs  fuse _netdev,mfspassword=secret 0 0
+                mfsmount /other fuse mfsmaster=other 0 0
+                mfsmount /manual fuse noauto 0 0
+                sshfs#mfsmaster: /ssh fuse defaults 0 0
+                """);
 
         assertThat(report.findings())
                 .map(Problem::remedy)
@@ -83,10 +83,10 @@ final class BootMountCheckTest {
     @Test
     void mountOfRootOutsideFstabIsListedAsSkipped() throws Exception {
         Files.writeString(root.resolve("proc/mounts"), """
-            mfs\\043mfsmaster:9421 /mnt/mfs fuse rw,user_id=0 0 0
-            mfs\\043mfsmaster:9421 /by\\040hand fuse rw,user_id=0 0 0
-            mfs\\043mfsmaster:9421 /home/a fuse rw,user_id=1000 0 0
-            """);
+                mfs\\043mfsmaster:9421 /mnt/mfs fuse rw,user_id=0 0 0
+                mfs\\043mfsmaster:9421 /by\\040hand fuse rw,user_id=0 0 0
+                mfs\\043mfsmaster:9421 /home/a fuse rw,user_id=1000 0 0
+                """);
 
         assertThat(report("mfsmount /mnt/mfs/ fuse " + OPTIONS).notChecked())
                 .singleElement()
