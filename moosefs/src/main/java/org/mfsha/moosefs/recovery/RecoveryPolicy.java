@@ -41,7 +41,7 @@ import org.mfsha.moosefs.wire.ProtocolException;
  *
  * <p>{@link #onRequest} lists the protections that answer a request themselves, {@link #waitOf} those that delay it,
  * {@link #forward} those that change it, and {@link #onReply} those that retry or correct its reply. Everything else
- * passes unchanged. A delayed request delays no other, except for its mount's locks on files that others have changed.
+ * passes unchanged. A delayed request delays no other, except for the file locks of a mount that may have old data.
  * Each request gets exactly one reply, and is repeated only after the master has refused it, or if it changes nothing.
  *
  * <p>Clients are not trusted. A read-only session never delays a write, and no session can prolong the recovery beyond
@@ -581,13 +581,15 @@ public final class RecoveryPolicy {
     }
 
     /**
-     * Returns what the next leader must know about the mounts that are still absent. The list ends before the mount
-     * whose overtaken files would exceed {@link AbsentMounts#MAX_FILES}.
+     * Returns what the next leader must know about the mounts that are absent, or behind with their invalidations. The
+     * list ends before the mount whose overtaken files would exceed {@link AbsentMounts#MAX_FILES}.
      */
     public AbsentMounts absentMounts(long now) {
         List<AbsentMounts.Mount> mounts = new ArrayList<>();
         int room = AbsentMounts.MAX_FILES;
-        for (long session : late.overdue(now).toList()) {
+        for (long session : Stream.concat(late.overdue(now), sessionsWithOldData(now))
+                .distinct()
+                .toList()) {
             Set<Long> files = Stream.concat(appends.overtakenFilesOf(session), commands.undoneFilesOf(session))
                     .collect(Collectors.toSet());
             room -= files.size();
@@ -602,6 +604,15 @@ public final class RecoveryPolicy {
                     files));
         }
         return mounts.isEmpty() ? AbsentMounts.NONE : new AbsentMounts(mounts, resends.unrecorded());
+    }
+
+    /** The next leader's list of recent writes may not reach back to what these mounts have yet to apply. */
+    private Stream<Long> sessionsWithOldData(long now) {
+        return sessions.haveHadTimeToReconnect(now)
+                ? clients.all().stream()
+                        .filter(client -> !caches.isCurrent(client, now))
+                        .map(Client::session)
+                : Stream.empty();
     }
 
     /**

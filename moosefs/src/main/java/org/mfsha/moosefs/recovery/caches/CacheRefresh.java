@@ -3,15 +3,10 @@ package org.mfsha.moosefs.recovery.caches;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.PrimitiveIterator;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.mfsha.moosefs.recovery.clients.Client;
@@ -61,19 +56,13 @@ final class CacheRefresh {
     /** The single chunks that have yet to be invalidated. */
     private Deque<Slot> chunks = new ArrayDeque<>(0);
 
-    /** The open files whose turn has not come yet. */
+    /** The open files whose query has not been sent. */
     private PrimitiveIterator.OfLong files = LongStream.empty().iterator();
-
-    /** The files that a request for a lock has moved ahead of their turn. */
-    private final Set<Long> preferred = new HashSet<>();
-
-    /** Those of the {@link #preferred} files whose query has not been sent. */
-    private final LinkedHashSet<Long> urgent = new LinkedHashSet<>();
 
     /** The inode of each unanswered query, by message id. */
     private final Map<Integer, Long> queries = new HashMap<>();
 
-    /** By inode. The most urgent file comes first. */
+    /** By inode. The file that is being invalidated comes first. */
     private final LinkedHashMap<Long, Remainder> remainders = new LinkedHashMap<>();
 
     private boolean coversAllFiles;
@@ -106,45 +95,18 @@ final class CacheRefresh {
         sendQueries();
     }
 
-    /** Returns whether a file may have invalidations that have not been sent. They then come next. */
-    boolean expedites(long inode) {
-        // The file may have had its turn already. Invalidating it again is cheaper than a list of all finished files.
-        if (files.hasNext() && preferred.add(inode) && !isInProgress(inode)) {
-            urgent.add(inode);
-            sendQueries();
-        }
-        Optional.ofNullable(remainders.get(inode)).ifPresent(remainder -> remainders.putFirst(inode, remainder));
-        return !chunks.isEmpty() || isInProgress(inode);
-    }
-
-    private boolean isInProgress(long inode) {
-        return urgent.contains(inode) || queries.containsValue(inode) || remainders.containsKey(inode);
-    }
-
     private void sendQueries() {
-        for (int id = FIRST_ID; queries.size() < MAX_QUERIES; id--) {
+        for (int id = FIRST_ID; hasRoomForQuery() && files.hasNext(); id--) {
             if (!queries.containsKey(id)) {
-                OptionalLong inode = nextFile();
-                if (inode.isEmpty()) {
-                    return;
-                }
-                queries.put(id, inode.getAsLong());
-                toMaster.accept(Messages.attributesQuery(id, inode.getAsLong()));
+                long inode = files.nextLong();
+                queries.put(id, inode);
+                toMaster.accept(Messages.attributesQuery(id, inode));
             }
         }
     }
 
-    private OptionalLong nextFile() {
-        if (!urgent.isEmpty()) {
-            return OptionalLong.of(urgent.removeFirst());
-        }
-        while (remainders.size() < MAX_QUERIES && files.hasNext()) {
-            long inode = files.nextLong();
-            if (!preferred.contains(inode)) {
-                return OptionalLong.of(inode);
-            }
-        }
-        return OptionalLong.empty();
+    private boolean hasRoomForQuery() {
+        return queries.size() < MAX_QUERIES && remainders.size() < MAX_QUERIES;
     }
 
     /** Handles a message from the master, and returns whether it answers one of these queries. */
@@ -206,11 +168,11 @@ final class CacheRefresh {
     }
 
     boolean isFinished() {
-        return chunks.isEmpty() && !files.hasNext() && urgent.isEmpty() && queries.isEmpty() && remainders.isEmpty();
+        return chunks.isEmpty() && !files.hasNext() && queries.isEmpty() && remainders.isEmpty();
     }
 
     int retainedBytes() {
-        int entries = preferred.size() + urgent.size() + queries.size() + remainders.size();
+        int entries = queries.size() + remainders.size();
         slots.holds(entries);
         return slots.bytes() + entries * BYTES_PER_TABLE_ENTRY;
     }

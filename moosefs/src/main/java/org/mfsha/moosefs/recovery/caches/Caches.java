@@ -21,7 +21,7 @@ import org.mfsha.moosefs.wire.Packet;
  *
  * <p>The master sends its notifications only to connected clients, so the proxy replaces those that a mount has missed.
  * A request that waits in the proxy can also keep its mount from applying any invalidation. While a mount may have old
- * data of a file for either reason, it gets no lock on that file, and keeps no pages when it opens a file.
+ * data for either reason, it gets no file lock, and keeps no pages when it opens a file.
  */
 public final class Caches {
     /**
@@ -90,18 +90,20 @@ public final class Caches {
                         || (missed.mayBeIncomplete() && sessions.haveHadTimeToReconnect(now)));
     }
 
-    /** Returns whether a request for a file lock, or the reply that grants it, must wait for invalidations. */
+    /**
+     * Returns whether a request for a file lock, or the reply that grants it, must wait for invalidations. A lock can
+     * protect other files than its own.
+     */
     public boolean delaysLock(Request request, long now) {
-        if (!request.acquiresLock()) {
-            return false;
-        }
-        long inode = Messages.inode(request.packet());
-        return refreshOf(request.client())
-                        .filter(refresh -> refresh.expedites(inode))
-                        .isPresent()
-                || cacheOf(request.client())
-                        .filter(cache -> cache.mayHaveOldData(inode, now))
-                        .isPresent();
+        return request.acquiresLock()
+                && (!isRefreshed(request.client())
+                        || cacheOf(request.client())
+                                .filter(cache -> cache.mayHaveOldData(Messages.inode(request.packet()), now))
+                                .isPresent());
+    }
+
+    private boolean isRefreshed(Client client) {
+        return refreshOf(client).map(CacheRefresh::isFinished).orElse(true);
     }
 
     /** Returns whether a truncation must wait for the other mounts that have the file open. */
@@ -199,7 +201,7 @@ public final class Caches {
 
     /** Returns whether the mount has had time to apply all its invalidations. */
     public boolean isCurrent(Client client, long now) {
-        return refreshOf(client).map(CacheRefresh::isFinished).orElse(true)
+        return isRefreshed(client)
                 && cacheOf(client).map(cache -> cache.isCurrent(now)).orElse(true);
     }
 

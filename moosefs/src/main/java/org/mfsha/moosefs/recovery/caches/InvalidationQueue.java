@@ -90,7 +90,8 @@ final class InvalidationQueue {
         return now - sent.at >= MAX_TIME || (now - sent.dueAt >= 0 && now - readsEndAt >= 0);
     }
 
-    private boolean isBehind(long now) {
+    /** Returns whether the thread may be blocked, or may not have caught up since. */
+    boolean isBehind(long now) {
         return now - caughtUpAt < 0;
     }
 
@@ -99,13 +100,8 @@ final class InvalidationQueue {
         return invalidated.containsKey(inode) || notified.containsKey(inode) || notified.containsKey(ALL_FILES);
     }
 
-    /** Returns whether the mount may have old data of this file for longer than it would in normal operation. */
-    boolean isOverdue(long inode, long now) {
-        return invalidated.containsKey(inode) || (isBehind(now) && contains(inode));
-    }
-
-    /** Returns whether any file {@linkplain #isOverdue(long, long) is overdue}. */
-    boolean hasOverdueFile(long now) {
+    /** Returns whether the mount may have old data for longer than it would in normal operation. */
+    boolean isOverdue(long now) {
         return !invalidated.isEmpty() || (isBehind(now) && !notified.isEmpty());
     }
 

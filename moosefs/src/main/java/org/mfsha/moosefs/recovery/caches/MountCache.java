@@ -138,16 +138,22 @@ final class MountCache {
         withheld.forEach(slot -> withheldFiles.add(slot.inode()));
     }
 
-    /** Returns whether the mount may have old data of this file for longer than it would in normal operation. */
-    boolean mayHaveOldData(long inode, long now) {
+    /**
+     * Returns whether the holder of a lock on this file could read old data, of any file.
+     *
+     * <p>An invalidation that is withheld only because its chunk is locked or lost counts just for its own file. It can
+     * stay for minutes, and a writer that has not ended its write cannot have released a lock that protects it.
+     */
+    boolean mayHaveOldData(long lockedInode, long now) {
         checkForBlock(now);
-        return withheldFiles.contains(inode) || queue.isOverdue(inode, now);
+        return queue.isOverdue(now)
+                || (queue.isBehind(now) ? !withheld.isEmpty() : withheldFiles.contains(lockedInode));
     }
 
-    /** Returns whether {@link #mayHaveOldData} is false for all files. */
+    /** Returns whether the mount has got all its invalidations, and has had time to apply them. */
     boolean isCurrent(long now) {
         checkForBlock(now);
-        return withheld.isEmpty() && !queue.hasOverdueFile(now);
+        return withheld.isEmpty() && !queue.isOverdue(now);
     }
 
     /** Returns whether the mount has got or will get an invalidation that the proxy has made. */

@@ -218,19 +218,17 @@ final class CacheRefreshTest {
     }
 
     @Test
-    void invalidatesTheFileOfAWaitingLockNextAndThenGrantsTheLock() {
-        Mount mount = returnToManyFiles(1_000);
+    void delaysALockUntilAllOpenFilesAreInvalidated() {
+        Mount mount = returnToManyFiles(100);
         scenario.advance(RESEND_MILLIS);
-        mount.toMaster.clear();
-        mount.assertDelayed(flock(1, 4));
+        mount.clientSends(flock(1, 4));
 
-        mount.masterSends(lengthReply(QUERY, 1));
-        mount.assertMasterReceived(Messages.attributesQuery(QUERY, FILE));
-        mount.masterSends(lengthReply(QUERY, 1));
-        mount.assertClientReceived(rangeInvalidation(100, 0), rangeInvalidation(FILE, 0));
+        while (mount.toMaster.getFirst().type() == Messages.GETATTR) {
+            mount.masterSends(lengthReply(Messages.id(mount.toMaster.removeFirst()), 1));
+            scenario.advance(mount.toMaster.isEmpty() ? 200 : 10);
+        }
 
-        mount.toMaster.clear();
-        scenario.advance(110);
+        assertThat(mount.toClient).hasSize(100);
         mount.assertMasterReceived(flock(1, 4));
     }
 

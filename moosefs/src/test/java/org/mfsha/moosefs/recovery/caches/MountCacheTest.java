@@ -22,6 +22,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.moosefs.recovery.AbsentMounts;
 import org.mfsha.moosefs.recovery.Scenario;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.recovery.protocol.Messages;
@@ -96,16 +99,41 @@ final class MountCacheTest {
     }
 
     @Test
-    void grantsALockOnAFileThatNoOtherMountHasChanged() {
+    void grantsLocksIfNoOtherMountHasChangedAnything() {
         Mount mount = mountWithWaitingAppend();
-        mount.assertDelivered(chunkChanged(FILE + 100, 0));
 
         mount.assertForwarded(flock(1, 4));
         mount.assertDelivered(status(Messages.FLOCK, 1, 0));
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {LOG, FILE + 100})
+    void delaysALockThatMayProtectAnotherFile(int changed) {
+        Mount mount = mountWithWaitingAppend();
+        mount.masterSends(chunkChanged(changed, 0));
+
+        mount.assertDelayed(flock(1, 4));
+    }
+
     @Test
-    void delaysEveryLockIfTooManyFilesHaveChanged() {
+    void reportsAMountThatStaysBehindToTheNextLeader() {
+        Mount mount = mountWithWaitingAppend();
+        mount.masterSends(chunkChanged(LOG, 0));
+        scenario.advance(5_000);
+
+        assertThat(scenario.policy.absentMounts(scenario.now).mounts())
+                .map(AbsentMounts.Mount::session)
+                .contains(1L);
+
+        finishAppend(mount);
+        scenario.advance(200);
+        assertThat(scenario.policy.absentMounts(scenario.now).mounts())
+                .map(AbsentMounts.Mount::session)
+                .doesNotContain(1L);
+    }
+
+    @Test
+    void boundsTheMemoryForChangedFiles() {
         Mount mount = mountWithWaitingAppend();
         IntStream.range(0, 10 * InvalidationQueue.MAX_NOTIFIED_FILES)
                 .forEach(file -> mount.masterSends(chunkChanged(100 + file, 0)));
