@@ -38,6 +38,7 @@ final class MixedRound implements AutoCloseable {
      * Starts the jobs, and returns when the fault is due.
      *
      * @param number differs from that of all earlier rounds
+     * @param commitGap see {@link MixedJobs#MixedJobs}
      * @param observer receives the operations of all hosts but the guest
      * @param guestObserver receives those of the guest
      */
@@ -46,6 +47,7 @@ final class MixedRound implements AutoCloseable {
             String guest,
             int number,
             long seed,
+            Duration commitGap,
             Consumer<Completion> observer,
             Consumer<Completion> guestObserver)
             throws IOException, InterruptedException, TimeoutException {
@@ -57,7 +59,7 @@ final class MixedRound implements AutoCloseable {
             }
         }
         Path guestMount = lab.mount(guest);
-        jobs = new MixedJobs(lab, mounts, NAME + "." + number, seed, observer);
+        jobs = new MixedJobs(lab, mounts, NAME + "." + number, seed, commitGap, observer);
         jobs.addGuest(guestMount, GUEST_PAUSE, guestObserver);
         jobs.awaitWork(WORK, TIMEOUT);
     }

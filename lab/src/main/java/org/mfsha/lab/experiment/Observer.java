@@ -126,7 +126,8 @@ final class Observer implements AutoCloseable {
     /** Starts the jobs for the next round. Each host that a fault can hit appends to their shared log. */
     private MixedJobs startMixedJobs() throws IOException, InterruptedException, TimeoutException {
         mixedCount++;
-        var started = new MixedJobs(lab, mixedMounts, MixedRound.NAME + "." + mixedCount, seed + mixedCount, recorders);
+        var started = new MixedJobs(
+                lab, mixedMounts, MixedRound.NAME + "." + mixedCount, seed + mixedCount, Duration.ZERO, recorders);
         started.addGuest(
                 mixedMounts.lastEntry().getValue(),
                 GUEST_PAUSE,

@@ -113,7 +113,7 @@ public final class Soak extends Experiment {
                         jobs.accept(done);
                     }
                 };
-                try (var mixed = new MixedRound(lab, leader, number, random.nextLong(), jobs, guest)) {
+                try (var mixed = new MixedRound(lab, leader, number, random.nextLong(), Duration.ZERO, jobs, guest)) {
                     clients.awaitWork(WORK, TIMEOUT);
                     causeTakeover(lab, fault(event, random));
                     clients.awaitWork(WORK, TIMEOUT);

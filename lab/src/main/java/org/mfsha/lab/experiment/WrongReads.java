@@ -207,7 +207,7 @@ public final class WrongReads extends Experiment {
                         ? new ModelWorkload(lab, List.of(host), "cut." + number, FILES, seed + number, jobs)
                         : null;
                 var mixed = jobSets.contains(JobSet.MIXED)
-                        ? new MixedRound(lab, host, number, seed + number, jobs, guest)
+                        ? new MixedRound(lab, host, number, seed + number, Duration.ZERO, jobs, guest)
                         : null) {
             List<ModelWorkload> models = Stream.concat(Stream.ofNullable(local), Stream.ofNullable(clients))
                     .toList();

@@ -94,9 +94,17 @@ public final class MixedJobs implements AutoCloseable {
      *
      * @param mounts two to four mount points by host, which must survive the fault. The first two run all jobs, and
      *     the others only the counters
+     * @param commitGap the least time between two transactions of the database. With zero, they compete for its lock,
+     *     and can also meet MooseFS's own race between a lock and a cache invalidation
      * @param observer receives the operations as they complete, from several threads
      */
-    public MixedJobs(Lab lab, SequencedMap<String, Path> mounts, String name, long seed, Consumer<Completion> observer)
+    public MixedJobs(
+            Lab lab,
+            SequencedMap<String, Path> mounts,
+            String name,
+            long seed,
+            Duration commitGap,
+            Consumer<Completion> observer)
             throws IOException, InterruptedException {
         this.lab = lab;
         List<Path> paths = List.copyOf(mounts.values()).subList(0, SHARING_MOUNTS);
@@ -104,7 +112,7 @@ public final class MixedJobs implements AutoCloseable {
         MixedGoals.createImageDirectory(lab, paths.getFirst().resolve("images-" + name));
         images = new ImageLoad(tools, paths, "images-" + name, IMAGES, seed, barrier, observer);
         logs = new AppendLoad(paths, "logs-" + name, barrier, observer);
-        database = new SharedDatabaseLoad(tools, paths, DATABASE + name, findings, barrier, observer);
+        database = new SharedDatabaseLoad(tools, paths, DATABASE + name, commitGap, findings, barrier, observer);
         int count = COUNTERS_PER_OTHER_MOUNT * (mounts.size() - 1);
         counters = new CounterLoad(mounts, COUNTER + name, count, MAX_COUNTER_PAUSE, barrier, observer);
         rewrites = new RewriteLoad(paths, "rewrites-" + name, findings, barrier, observer);

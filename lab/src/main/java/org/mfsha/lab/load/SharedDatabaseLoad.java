@@ -11,6 +11,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.mfsha.lab.ClientTools;
 import org.mfsha.lab.load.FileOperation.Kind;
@@ -32,6 +35,8 @@ final class SharedDatabaseLoad extends Load {
 
     private final String path;
     private final Findings findings;
+    private final Duration commitGap;
+    private final Lock turn = new ReentrantLock(true);
     private final AtomicLong lastRow = new AtomicLong();
     private final Set<Long> committed = ConcurrentHashMap.newKeySet();
 
@@ -39,11 +44,13 @@ final class SharedDatabaseLoad extends Load {
      * Creates the database in a new directory, and starts one thread for each mount.
      *
      * @param mounts the first must be on the host of the tools
+     * @param commitGap see {@link MixedJobs#MixedJobs}
      */
     SharedDatabaseLoad(
             ClientTools tools,
             List<Path> mounts,
             String directory,
+            Duration commitGap,
             Findings findings,
             LoadBarrier barrier,
             Consumer<Completion> observer)
@@ -51,6 +58,7 @@ final class SharedDatabaseLoad extends Load {
         super(mounts.getFirst(), barrier, observer);
         this.path = directory + "/shared.db";
         this.findings = findings;
+        this.commitGap = commitGap;
         Files.createDirectory(runner().resolve(directory));
         // The trash would keep the journal of each transaction.
         tools.run("mfssettrashtime", "0", runner().resolve(directory).toString());
@@ -96,6 +104,20 @@ final class SharedDatabaseLoad extends Load {
 
         void iterate() {
             pauseAtRandom(MAX_PAUSE);
+            if (commitGap.isZero()) {
+                transact();
+                return;
+            }
+            turn.lock(); // The other writer's operation has the same time limits as this one.
+            try {
+                transact();
+                LockSupport.parkNanos(commitGap.toNanos());
+            } finally {
+                turn.unlock();
+            }
+        }
+
+        private void transact() {
             mount.run(FileOperation.on(Kind.OVERWRITE, path), () -> {
                 try {
                     commit(lastRow.incrementAndGet());
