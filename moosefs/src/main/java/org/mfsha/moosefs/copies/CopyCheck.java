@@ -30,8 +30,8 @@ public final class CopyCheck {
     /** The chunkservers, as the check of one suspect chunkserver sees them. */
     public interface Site {
         /**
-         * Returns the copies on a chunkserver; empty if it is not watched, or does not know all its chunks yet. The
-         * chunkserver must have been watched after this connection to it was opened.
+         * Returns the copies on a chunkserver; empty if it is not watched, may belong to another mfsmaster, or does not
+         * know all its chunks yet. The chunkserver must have been watched after this connection to it was opened.
          */
         Optional<ChunkCopies> open(String server) throws IOException;
 

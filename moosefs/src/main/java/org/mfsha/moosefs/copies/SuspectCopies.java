@@ -5,12 +5,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.wire.MooseConstants;
 
@@ -45,6 +48,7 @@ public final class SuspectCopies {
 
     private static final class Server {
         boolean isWatched;
+        long watchedSince = NEVER;
         long answeredAt = NEVER;
 
         /** The last answer before the oldest interruption that has left suspect copies. */
@@ -66,6 +70,10 @@ public final class SuspectCopies {
     /** For a chunk of which an unverified copy may have been replicated, the chunkservers that have no such replica. */
     @GuardedBy("this")
     private final Map<Long, Set<String>> sources = new HashMap<>();
+
+    /** The last {@link #MAX_RECENT} chunks whose copies were left different. None of their copies is a source. */
+    @GuardedBy("this")
+    private final LinkedHashSet<Long> abandoned = new LinkedHashSet<>();
 
     /** Most chunks are suspect on the same chunkservers, and share that set. */
     @GuardedBy("this")
@@ -108,7 +116,9 @@ public final class SuspectCopies {
 
     @GuardedBy("this")
     private void remember(long chunk, Write write) {
-        recent.putLast(chunk, write);
+        if (recent.putLast(chunk, write) == null && suspects.containsKey(chunk)) {
+            revision++;
+        }
         if (recent.size() > MAX_RECENT) {
             recent.pollFirstEntry();
         }
@@ -117,11 +127,19 @@ public final class SuspectCopies {
     /** Records that a chunkserver has answered a request that was sent at the given time. */
     public synchronized void answered(String name, long sentAt) {
         Server server = server(name);
-        if (!server.isWatched && server.exposedUntil == OPEN) {
-            server.exposedUntil = sentAt;
+        if (!server.isWatched) {
+            server.watchedSince = sentAt;
+            server.exposedUntil = server.exposedUntil == OPEN ? sentAt : server.exposedUntil;
+            revision += suspects.isEmpty() ? 0 : 1; // It may be new.
         }
         server.isWatched = true;
         server.answeredAt = sentAt;
+    }
+
+    /** Returns whether a chunkserver has answered on one connection from the first time to the second. */
+    public synchronized boolean hasKeptRunning(String name, long from, long to) {
+        Server server = servers.get(name);
+        return server != null && server.isWatched && server.watchedSince <= from && server.answeredAt >= to;
     }
 
     /** Records that the connection to a chunkserver has ended. Call this before an answer on the next one. */
@@ -132,7 +150,7 @@ public final class SuspectCopies {
             server.lostAt = server.suspectCount == 0 ? server.answeredAt : server.lostAt;
             server.exposedUntil = OPEN;
             exposed.add(name);
-            recent.keySet().forEach(chunk -> suspect(name, chunk));
+            suspectAll(name, recent.keySet());
         }
     }
 
@@ -221,14 +239,15 @@ public final class SuspectCopies {
      * copy to any of the others.
      */
     synchronized void limitSources(long chunk, Set<String> absent) {
-        if (suspects.containsKey(chunk)) {
-            sources.putIfAbsent(chunk, Set.copyOf(absent));
+        if (suspects.containsKey(chunk) && sources.putIfAbsent(chunk, Set.copyOf(absent)) == null) {
+            revision++;
         }
     }
 
     /** Returns whether a chunkserver's copy may replace a suspect one. A possible replica of that becomes suspect. */
     synchronized boolean confirmSource(String name, long chunk) {
-        if (!sources.getOrDefault(chunk, Set.of(name)).contains(name)) {
+        if (abandoned.contains(chunk)
+                || !sources.getOrDefault(chunk, Set.of(name)).contains(name)) {
             suspect(name, chunk);
         }
         return !isSuspect(name, chunk);
@@ -242,6 +261,7 @@ public final class SuspectCopies {
     /** Clears a copy that has the right contents. They may not be on its disk yet, so the chunk counts as written. */
     synchronized void clearEqual(String name, long chunk, long now) {
         remember(chunk, new Write(now, recent.getOrDefault(chunk, new Write(now, NEVER)).lockedUntil));
+        abandoned.remove(chunk);
         sources.computeIfPresent(
                 chunk,
                 (_, names) -> Set.copyOf(
@@ -249,18 +269,43 @@ public final class SuspectCopies {
         remove(name, chunk);
     }
 
-    /** Forgets a chunk whose right copy is unknown, so that none of its copies ever replaces another. */
+    /** Clears a chunk whose right copy is unknown. None of its copies replaces another until all are equal again. */
     synchronized void abandon(long chunk) {
+        if (abandoned.add(chunk) && abandoned.size() > MAX_RECENT) {
+            abandoned.removeFirst();
+        }
         recent.remove(chunk);
         suspects.getOrDefault(chunk, Set.of()).forEach(name -> remove(name, chunk));
     }
 
     private synchronized void suspect(String name, long chunk) {
-        Set<String> names = suspects.getOrDefault(chunk, Set.of());
-        if (!names.contains(name) && (!names.isEmpty() || suspects.size() < MAX_SUSPECT)) {
-            put(chunk, Stream.concat(names.stream(), Stream.of(name)));
-            server(name).suspectCount++;
+        suspectAll(name, List.of(chunk));
+    }
+
+    /** Builds each new set once, because the changelog's thread waits for this object. */
+    private synchronized void suspectAll(String name, Iterable<Long> chunks) {
+        var extended = new IdentityHashMap<Set<String>, Set<String>>();
+        int added = 0;
+        for (Long chunk : chunks) {
+            Set<String> names = suspects.getOrDefault(chunk, Set.of());
+            if (!names.contains(name) && (!names.isEmpty() || suspects.size() < MAX_SUSPECT)) {
+                Set<String> set = extended.get(names);
+                if (set == null) {
+                    set = shared(Stream.concat(names.stream(), Stream.of(name)));
+                    extended.put(names, set);
+                }
+                suspects.put(chunk, set);
+                added++;
+            }
         }
+        if (added > 0) {
+            server(name).suspectCount += added;
+            revision++;
+        }
+    }
+
+    private synchronized Set<String> shared(Stream<String> names) {
+        return sharedSets.computeIfAbsent(Set.copyOf(names.toList()), same -> same);
     }
 
     private synchronized void remove(String name, long chunk) {
@@ -273,12 +318,12 @@ public final class SuspectCopies {
 
     @GuardedBy("this")
     private void put(long chunk, Stream<String> names) {
-        Set<String> set = Set.copyOf(names.toList());
+        Set<String> set = shared(names);
         if (set.isEmpty()) {
             suspects.remove(chunk);
             sources.remove(chunk);
         } else {
-            suspects.put(chunk, sharedSets.computeIfAbsent(set, same -> same));
+            suspects.put(chunk, set);
         }
         revision++;
     }
@@ -325,17 +370,51 @@ public final class SuspectCopies {
                 groups);
     }
 
+    /** A chunkserver that is excluded as a source counts as suspect, because the next agent knows only the groups. */
     @GuardedBy("this")
     private List<Group> groups(Set<String> ifRecent) {
         Map<Set<String>, List<Long>> groups = new HashMap<>();
+        Map<List<Set<String>>, Set<String>> widened = new HashMap<>();
+        Set<String> all = Set.copyOf(servers.keySet());
         for (Map.Entry<Long, Set<String>> suspect : suspects.entrySet()) {
-            boolean isWidened = !ifRecent.isEmpty() && recent.containsKey(suspect.getKey());
-            groups.computeIfAbsent(isWidened ? ifRecent : suspect.getValue(), _ -> new ArrayList<>())
-                    .add(suspect.getKey());
+            Long chunk = suspect.getKey();
+            Set<String> names = suspect.getValue();
+            Set<String> allowed = abandoned.contains(chunk) ? Set.of() : sources.get(chunk);
+            if (!ifRecent.isEmpty() && recent.containsKey(chunk)) {
+                names = ifRecent;
+            } else if (allowed != null) {
+                names = widened.computeIfAbsent(List.of(names, allowed), key -> widen(key.get(0), key.get(1), all));
+            }
+            groups.computeIfAbsent(names, _ -> new ArrayList<>()).add(chunk);
         }
         return groups.entrySet().stream()
                 .map(group -> new Group(List.copyOf(new TreeSet<>(group.getKey())), List.copyOf(group.getValue())))
                 .toList();
+    }
+
+    private static Set<String> widen(Set<String> suspect, Set<String> allowed, Set<String> all) {
+        return all.stream()
+                .filter(name -> suspect.contains(name) || !allowed.contains(name))
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * Adds what agents have stored. A chunk that only older files list has no source, because any host can have lost a
+     * later write to it.
+     */
+    public synchronized void mergeStored(List<Group> newest, List<Group> older, long now) {
+        merge(Knowledge.stored(newest), now);
+        merge(Knowledge.stored(older), now);
+        Set<Long> confirmed =
+                newest.stream().flatMap(group -> group.chunks().stream()).collect(Collectors.toSet());
+        for (Group group : older) {
+            for (Long chunk : group.chunks()) {
+                if (!confirmed.contains(chunk) && suspects.containsKey(chunk)) {
+                    sources.put(chunk, Set.of());
+                    revision++;
+                }
+            }
+        }
     }
 
     /** Adds what another agent knows. A chunkserver that only it has watched counts as watched until now. */
@@ -348,7 +427,7 @@ public final class SuspectCopies {
         other.unlocked().stream().filter(chunk -> !isRecent(chunk)).forEach(chunk -> written(chunk, false, now, now));
         other.locked().stream().filter(chunk -> !isRecent(chunk)).forEach(chunk -> written(chunk, true, now, now));
         for (Group group : other.suspects()) {
-            group.servers().forEach(name -> group.chunks().forEach(chunk -> suspect(name, chunk)));
+            group.servers().forEach(name -> suspectAll(name, group.chunks()));
         }
     }
 }

@@ -2,6 +2,8 @@ package org.mfsha.moosefs.copies;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -131,6 +133,74 @@ final class CopyCheckTest {
         site.disconnect("b");
         assertThat(site.admit("b")).containsExactly(Outcome.REPAIRED);
         assertCurrent("a", "b", "c");
+    }
+
+    @Test
+    void replicaOfSuspectCopyIsNoSourceForTheNextAgent() {
+        writeTo("a", "c");
+        site.cutPower("a");
+        site.disconnect("c");
+        site.pass(LONG_AGO);
+        long revision = site.suspects.revision();
+        assertThat(site.admit("a")).containsExactly(Outcome.UNVERIFIED);
+        site.replicate(CHUNK, "a", "b");
+        assertThat(site.suspects.toStore().getFirst().servers()).containsExactly("a", "b", "c");
+        assertThat(site.suspects.revision()).isGreaterThan(revision);
+
+        site.restartAgent(site.suspects.knowledge(0, site.now));
+        assertThat(site.admit("c")).containsExactly(Outcome.DISPUTED);
+        assertCurrent("c");
+    }
+
+    @Test
+    void onlyAnswersOnOneConnectionShowThatAChunkserverHasKeptRunning() {
+        site.pass(Duration.ofSeconds(1));
+        assertThat(site.suspects.hasKeptRunning("a", 0, site.now)).isTrue();
+        assertThat(site.suspects.hasKeptRunning("a", 0, site.now + 1)).isFalse();
+        site.cutPower("a");
+        assertThat(site.suspects.hasKeptRunning("a", 0, 0)).isFalse();
+        site.boot("a");
+        assertThat(site.suspects.hasKeptRunning("a", 0, 0)).isFalse();
+    }
+
+    @Test
+    void newWriteToSuspectChunkChangesTheRevision() {
+        writeTo("a", "b");
+        site.cutPower("a");
+        site.pass(LONG_AGO);
+        long revision = site.suspects.revision();
+        site.write(CHUNK, 0);
+        assertThat(site.suspects.revision()).isGreaterThan(revision);
+    }
+
+    @Test
+    void abandonedChunkIsNotRepairedAfterALaterWrite() {
+        writeTo("a", "b");
+        site.disconnect("a");
+        site.cutPower("b");
+        site.admit("a");
+        site.admit("b");
+        site.pass(Duration.ofNanos(CopyCheck.QUIET_NANOS));
+        assertThat(site.check("b", CHUNK)).isEqualTo(Outcome.UNDECIDABLE);
+
+        site.write(CHUNK, 1);
+        site.disconnect("a");
+        assertThat(site.admit("a")).containsExactly(Outcome.DISPUTED);
+        assertCurrent("a");
+    }
+
+    @Test
+    void interruptionBuildsNoSetForEachChunk() {
+        int chunks = 20_000;
+        for (long chunk = 0; chunk < chunks; chunk++) {
+            site.suspects.written(chunk, false, 0, 0);
+        }
+        site.cutPower("a");
+        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long before = threads.getCurrentThreadAllocatedBytes();
+        site.cutPower("b");
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(100L * chunks);
+        assertThat(site.suspects.count("b")).isEqualTo(chunks);
     }
 
     @Test
