@@ -80,7 +80,8 @@ public final class KnownChunkservers {
         return list;
     }
 
-    synchronized void accept(ChunkserverList list, long nextVersion, long now) {
+    /** Stores a list that mfsmaster has sent before the changelog entry with the given version. */
+    public synchronized void accept(ChunkserverList list, long nextVersion, long now) {
         Map<InetSocketAddress, Long> earlier = absentSince(now);
         servers = list.servers();
         listedAt = now;

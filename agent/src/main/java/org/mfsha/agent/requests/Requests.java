@@ -160,8 +160,12 @@ public final class Requests {
      */
     public record Absences(Optional<AbsentMounts> mounts, boolean isFinal) {}
 
-    /** A candidate's knowledge of suspect copies. Unless it is current, it comes from that node's file. */
-    public record Suspects(SuspectCopies.Knowledge knowledge, boolean isCurrent) {}
+    /**
+     * A candidate's knowledge of suspect copies. Unless it is current, it comes from that node's file.
+     *
+     * @param storedAt when that file was written, in milliseconds since 1970; 0 without a file
+     */
+    public record Suspects(SuspectCopies.Knowledge knowledge, boolean isCurrent, long storedAt) {}
 
     /** The literal IP addresses of a host, and the TCP ports at which it may respond. */
     public record ProbedHost(List<String> addresses, List<Integer> ports) {}

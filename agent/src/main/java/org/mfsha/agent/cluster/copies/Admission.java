@@ -6,6 +6,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -49,8 +50,21 @@ public final class Admission {
     /** MAXCSCOUNT of mfsmaster. Any host can send registrations with further addresses. */
     private static final int MAX_CHUNKSERVERS = 10_000;
 
+    /** ADMISSION_SLOTS of the interposer. A chunkserver whose ticket is dropped sends another after 10 s. */
+    private static final int MAX_TICKETS = 256;
+
     /** A registration that waits, and the connection on which it has arrived. */
     private record Ticket(long number, long connection) {}
+
+    /** A chunkserver, and the IP address from which a registration in its name has come. */
+    private record Origin(String server, long address) {
+        static Origin of(String server, long connection) {
+            return new Origin(server, connection >>> Short.SIZE);
+        }
+    }
+
+    /** A connection, and when it was admitted. */
+    private record Admitted(long connection, long at) {}
 
     /** The leader's mfsmaster. */
     public interface Master {
@@ -74,13 +88,13 @@ public final class Admission {
     /** The chunkservers that were last admitted without a check. */
     private final Set<String> unchecked = ConcurrentHashMap.newKeySet();
 
-    /** The latest ticket of each chunkserver that waits. It has closed the connections of its earlier ones. */
+    /** The tickets in the name of each chunkserver, the oldest first. mfsmaster has not authenticated any of them. */
     @GuardedBy("this")
-    private final Map<String, Ticket> tickets = new HashMap<>();
+    private final Map<String, List<Ticket>> tickets = new HashMap<>();
 
     /** The connection on which each chunkserver was last admitted. */
     @GuardedBy("this")
-    private final Map<String, Long> admitted = new HashMap<>();
+    private final Map<Origin, Admitted> admitted = new HashMap<>();
 
     /** @param closed released when the node stops serving */
     public Admission(CopyVerifier verifier, Master master, CountDownLatch closed) {
@@ -97,24 +111,30 @@ public final class Admission {
      */
     public synchronized void onHeld(InetSocketAddress announced, long connection, long ticket) {
         String server = verifier.known().endpointOf(announced);
-        if (tickets.put(server, new Ticket(ticket, connection)) == null) {
+        long arrivedAt = BootClock.nanos();
+        List<Ticket> waiting = tickets.computeIfAbsent(server, _ -> new ArrayList<>());
+        waiting.add(new Ticket(ticket, connection));
+        if (waiting.size() == 1) {
             Workers.startVirtual("admit-chunkserver", () -> run(server));
+        } else if (waiting.size() > MAX_TICKETS) {
+            waiting.removeFirst();
         }
-        Long previous = admitted.get(server);
-        if (previous != null && previous != connection && previous >>> Short.SIZE == connection >>> Short.SIZE) {
-            Workers.startVirtual("reset-chunkserver", () -> resetIfStillHeld(server, previous));
+        Admitted previous = admitted.get(Origin.of(server, connection));
+        if (previous != null && previous.connection != connection) {
+            Workers.startVirtual("reset-chunkserver", () -> resetIfStillHeld(server, previous, arrivedAt));
         }
     }
 
     /**
      * A host can boot before mfsmaster has noticed its failure. Clients would read its old copies until the previous
-     * connection times out.
+     * connection times out. A chunkserver that has kept running keeps its connection.
      */
-    private void resetIfStillHeld(String server, long previous) throws InterruptedException {
+    private void resetIfStillHeld(String server, Admitted previous, long arrivedAt) throws InterruptedException {
         try {
             if (!closed.await(ANSWER_TIME.toMillis(), TimeUnit.MILLISECONDS)
-                    && ticketOf(server) != 0
-                    && master.reset(previous)) {
+                    && !ticketsOf(server).isEmpty()
+                    && !suspects.hasKeptRunning(server, previous.at, arrivedAt)
+                    && master.reset(previous.connection)) {
                 LOG.log(Level.INFO, "reset the previous connection of chunkserver {0}, which has returned", server);
             }
         } catch (IOException e) {
@@ -125,36 +145,42 @@ public final class Admission {
     private void run(String server) throws InterruptedException {
         verifier.setHeld(server, true);
         var hold = new Hold(server);
-        long ticket;
+        List<Ticket> checked;
         do {
-            ticket = ticketOf(server);
+            checked = ticketsOf(server);
             var _ = verifier.handoff().awaitLoaded(HANDOFF_TIMEOUT);
             if (suspects.servers().contains(server)) {
                 hold.await();
             }
-        } while (!admitIfLatest(server, ticket));
+        } while (!admit(server, checked));
         hold.log();
     }
 
-    private synchronized long ticketOf(String server) {
-        return tickets.getOrDefault(server, new Ticket(0, 0)).number;
+    private synchronized List<Ticket> ticketsOf(String server) {
+        return List.copyOf(tickets.getOrDefault(server, List.of()));
     }
 
-    /** A later connection can be that of another process, so it needs a new check. */
-    private synchronized boolean admitIfLatest(String server, long ticket) {
-        Ticket latest = tickets.get(server);
-        if (latest == null || latest.number != ticket) {
-            return false;
+    /**
+     * Admits the tickets that arrived before the check began, and returns whether none is left. A later connection can
+     * be that of another process, so it needs a new check.
+     */
+    private synchronized boolean admit(String server, List<Ticket> checked) {
+        List<Ticket> waiting = tickets.getOrDefault(server, new ArrayList<>());
+        waiting.removeAll(checked);
+        if (waiting.isEmpty()) {
+            tickets.remove(server);
+            verifier.setHeld(server, false);
         }
-        tickets.remove(server);
-        if (suspects.servers().contains(server) || admitted.size() < MAX_CHUNKSERVERS) {
-            admitted.put(server, latest.connection);
+        for (Ticket ticket : checked) {
+            Origin origin = Origin.of(server, ticket.connection);
+            if (admitted.containsKey(origin) || admitted.size() < MAX_CHUNKSERVERS) {
+                admitted.put(origin, new Admitted(ticket.connection, BootClock.nanos()));
+            }
+            if (closed.getCount() > 0) {
+                master.admit(ticket.number);
+            }
         }
-        verifier.setHeld(server, false);
-        if (closed.getCount() > 0) {
-            master.admit(ticket);
-        }
-        return true;
+        return waiting.isEmpty();
     }
 
     /** Returns a problem for the connected chunkservers whose suspect copies could not be verified. */
@@ -183,6 +209,7 @@ public final class Admission {
         private final long startedAt = BootClock.nanos();
         private final Map<Long, Outcome> outcomes = new HashMap<>();
         private long progressAt = startedAt;
+        private long confirmedAt = startedAt;
         private boolean isAnnounced;
 
         Hold(String server) {
@@ -217,7 +244,12 @@ public final class Admission {
         /** Does the next step, and returns whether the chunkserver may register. */
         private boolean advance() throws IOException, InterruptedException {
             Watch watch = verifier.watch(server);
-            if (!watch.confirm()) {
+            boolean answers = watch.confirm();
+            if (!suspects.hasKeptRunning(server, confirmedAt, Long.MIN_VALUE)) {
+                outcomes.clear(); // A further power failure can have undone the repairs.
+            }
+            confirmedAt = BootClock.nanos();
+            if (!answers) {
                 if (remaining().isEmpty()) {
                     return true;
                 }
@@ -240,14 +272,16 @@ public final class Admission {
                         server,
                         chunks.size());
             }
+            Set<String> members = verifier.members(listed);
             if (isScanning(watch)
+                    || awaitsSource(members)
                     || listed.stream()
                             .anyMatch(
                                     each -> each.connected() && each.endpoint().equals(server))) {
                 progressAt = BootClock.nanos(); // mfsmaster closes the previous connection after its timeout.
                 return false;
             }
-            Map<Long, Outcome> found = verifier.pass(server, chunks, master::hasLease);
+            Map<Long, Outcome> found = verifier.pass(server, chunks, members, master::hasLease);
             found.forEach((chunk, outcome) ->
                     outcomes.merge(chunk, outcome, (old, last) -> old == Outcome.REPAIRED ? old : last));
             progressAt = found.isEmpty() ? progressAt : BootClock.nanos();
@@ -260,6 +294,12 @@ public final class Admission {
                     .filter(chunk -> outcomes.getOrDefault(chunk, Outcome.BUSY) == Outcome.BUSY)
                     .filter(suspects::mayHaveSource)
                     .toList();
+        }
+
+        /** A chunkserver that runs but is no member usually registers within seconds, and may have the right copies. */
+        private boolean awaitsSource(Set<String> members) {
+            return BootClock.nanos() - startedAt < MAX_FAILURE_TIME.toNanos()
+                    && suspects.servers().stream().anyMatch(each -> !members.contains(each) && verifier.answers(each));
         }
 
         private boolean isScanning(Watch watch) throws IOException {

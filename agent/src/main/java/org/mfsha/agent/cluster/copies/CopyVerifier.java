@@ -6,15 +6,20 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.requests.RequestHandlers;
 import org.mfsha.agent.requests.Requester;
@@ -48,6 +53,11 @@ public final class CopyVerifier {
 
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(10);
 
+    /** Each worker has a buffer of 64 KiB for every chunkserver. Admissions never wait for the background. */
+    private final Semaphore admissionWorkers = new Semaphore(8);
+
+    private final Semaphore backgroundWorkers = new Semaphore(2);
+
     private final KnownChunkservers known;
     private final SuspectCopies suspects = new SuspectCopies();
     private final CopyCheck check = new CopyCheck(suspects);
@@ -77,6 +87,7 @@ public final class CopyVerifier {
 
     /** Records an entry of the leader's changelog, unless it neither starts nor ends a write. Does not block. */
     public void observe(ChangelogEntry entry) {
+        handoff.setCurrent();
         ChangelogOperation operation = entry.operation().orElse(ChangelogOperation.IDLE);
         boolean locks = operation == ChangelogOperation.WRITE || operation == ChangelogOperation.TRUNC;
         if (!locks && operation != ChangelogOperation.UNLOCK) {
@@ -102,11 +113,12 @@ public final class CopyVerifier {
         List<Chunkserver> list = known.all();
         Set<String> listed = list.stream().map(Chunkserver::endpoint).collect(Collectors.toSet());
         for (Chunkserver server : list) {
+            handoff.setCurrent();
             suspects.listed(server.endpoint(), !server.connected(), now);
         }
         suspects.expire(now);
         for (String server : suspects.servers()) {
-            if (!list.isEmpty() && !listed.contains(server) && !watch(server).isConnected()) {
+            if (!list.isEmpty() && !listed.contains(server) && !held.contains(server)) {
                 followed.remove(server);
                 watches.remove(server);
                 suspects.forget(server);
@@ -137,15 +149,17 @@ public final class CopyVerifier {
         long answering = 0;
         while (!stop.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS) && isCurrent.getAsBoolean()) {
             long before = answering;
-            answering = watches.values().stream().filter(Watch::isConnected).count();
-            boolean isDue = watch(server).isConnected() && !held.contains(server) && suspects.count(server) > 0;
+            Set<String> members = members(List.of());
+            answering = members.stream().filter(this::answers).count();
+            boolean isDue =
+                    answers(server) && members.contains(server) && !held.contains(server) && suspects.count(server) > 0;
             if (!isDue || answering != before) {
                 rounds = 0;
                 unverified.remove(server);
             }
             if (isDue && (Integer.bitCount(++rounds) == 1 || rounds % MAX_PAUSE_ROUNDS == 0)) {
                 List<Long> chunks = suspects.chunksOn(server);
-                Map<Long, Outcome> outcomes = pass(server, chunks, () -> false);
+                Map<Long, Outcome> outcomes = pass(server, chunks, members, () -> false);
                 long left = chunks.stream()
                         .filter(chunk -> outcomes.getOrDefault(chunk, Outcome.UNVERIFIED) == Outcome.UNVERIFIED)
                         .count();
@@ -168,9 +182,31 @@ public final class CopyVerifier {
         }
     }
 
-    Map<Long, Outcome> pass(String server, List<Long> chunks, BooleanSupplier isUnregistered)
+    /**
+     * Returns the chunkservers that are held, or connected according to the given list or the known one. Any other may
+     * have moved to another cluster, whose chunks have the same IDs.
+     */
+    Set<String> members(List<Chunkserver> listed) {
+        Set<String> members = new HashSet<>(held);
+        Stream.concat(listed.stream(), known.all().stream())
+                .filter(Chunkserver::connected)
+                .forEach(server -> members.add(server.endpoint()));
+        return members;
+    }
+
+    /** Returns whether a chunkserver has answered the last request of its watch. Does not block. */
+    boolean answers(String server) {
+        Watch watch = watches.get(server);
+        return watch != null && watch.isConnected();
+    }
+
+    /** Checks copies on a chunkserver. Uses only the given {@link #members}, and those that are held meanwhile. */
+    Map<Long, Outcome> pass(String server, List<Long> chunks, Set<String> members, BooleanSupplier isUnregistered)
             throws InterruptedException {
-        return new Pass(server, check, this::watch, isUnregistered).run(chunks);
+        Function<String, Optional<Watch>> usable =
+                name -> members.contains(name) || held.contains(name) ? Optional.of(watch(name)) : Optional.empty();
+        return new Pass(server, check, usable, isUnregistered)
+                .run(chunks, held.contains(server) ? admissionWorkers : backgroundWorkers);
     }
 
     /** Returns the number of copies on a chunkserver that the last pass in the background could not verify. */

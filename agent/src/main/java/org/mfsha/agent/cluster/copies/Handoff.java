@@ -5,6 +5,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -18,6 +19,7 @@ import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.copies.SuspectCopies;
+import org.mfsha.moosefs.copies.SuspectCopies.Group;
 import org.mfsha.moosefs.copies.SuspectCopies.Knowledge;
 
 /**
@@ -42,6 +44,9 @@ final class Handoff {
     private final Supplier<List<NodeId>> peers;
     private final CountDownLatch loaded = new CountDownLatch(1);
 
+    /** Whether this agent knows more than the files. Until then, it leaves its own unchanged, and reads the others. */
+    private volatile boolean isCurrent;
+
     Handoff(SuspectCopies suspects, SuspectFile file, Requester requester, Supplier<List<NodeId>> peers) {
         this.suspects = suspects;
         this.file = file;
@@ -49,16 +54,22 @@ final class Handoff {
         this.peers = peers;
     }
 
+    /** Records that this agent has heard from an mfsmaster, so that the files may become outdated. */
+    void setCurrent() {
+        isCurrent = true;
+    }
+
     /** Obtains the knowledge, and then keeps the file current until the latch is released. */
     void run(CountDownLatch stop) throws InterruptedException {
         boolean hasKnowledge = fetch(true);
         loaded.countDown();
         long saved = -1;
-        for (int attempt = 1; !stop.await(SAVE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS); attempt++) {
-            hasKnowledge = hasKnowledge || attempt >= ATTEMPTS || fetch(false);
+        int attempts = 0;
+        while (!stop.await(SAVE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+            hasKnowledge = hasKnowledge || (isCurrent && ++attempts >= ATTEMPTS) || fetch(!isCurrent);
             long revision = suspects.revision();
             try {
-                if (revision != saved) {
+                if (isCurrent && revision != saved) {
                     file.write(suspects.toStore());
                     saved = revision;
                 }
@@ -91,27 +102,38 @@ final class Handoff {
             thread.join(); // Each request has a timeout.
         }
         boolean hasCurrent = replies.stream().anyMatch(Requests.Suspects::isCurrent);
-        if (usesFiles && !hasCurrent) {
+        if (hasCurrent) {
+            replies.stream()
+                    .filter(Requests.Suspects::isCurrent)
+                    .forEach(reply -> suspects.merge(reply.knowledge(), BootClock.nanos()));
+            setCurrent();
+        } else if (usesFiles) {
             replies.add(stored());
+            List<List<Group>> files = replies.stream()
+                    .sorted(Comparator.comparingLong(Requests.Suspects::storedAt)
+                            .reversed())
+                    .map(reply -> reply.knowledge().suspects())
+                    .toList();
+            suspects.mergeStored(
+                    files.getFirst(),
+                    files.stream().skip(1).flatMap(List::stream).toList(),
+                    BootClock.nanos());
         }
-        replies.stream()
-                .filter(reply -> reply.isCurrent() || (usesFiles && !hasCurrent))
-                .forEach(reply -> suspects.merge(reply.knowledge(), BootClock.nanos()));
         return hasCurrent;
     }
 
     private Requests.Suspects stored() {
         try {
-            return new Requests.Suspects(Knowledge.stored(file.read()), false);
+            return new Requests.Suspects(Knowledge.stored(file.read()), false, file.storedAt());
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not read the suspect chunk copies: {0}", Failures.message(e));
-            return new Requests.Suspects(Knowledge.stored(List.of()), false);
+            return new Requests.Suspects(Knowledge.stored(List.of()), false, 0);
         }
     }
 
     /** Replies to {@link Requests#SUSPECT_COPIES}, when it is known which chunkservers still answer. */
     Requests.Suspects reply(CountDownLatch stop) throws InterruptedException {
-        if (loaded.getCount() > 0) {
+        if (loaded.getCount() > 0 || !isCurrent) {
             return stored();
         }
         long askedAt = BootClock.nanos();
@@ -120,6 +142,6 @@ final class Handoff {
                 break;
             }
         }
-        return new Requests.Suspects(suspects.knowledge(askedAt, BootClock.nanos()), true);
+        return new Requests.Suspects(suspects.knowledge(askedAt, BootClock.nanos()), true, 0);
     }
 }

@@ -11,6 +11,8 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -32,32 +34,57 @@ final class Pass {
     /** After this many failures in a row, a worker gives up. Each can have taken a timeout. */
     private static final int MAX_FAILURES = 3;
 
+    /** How often a worker that waits for a permit looks whether the others have done the work. */
+    private static final long POLL_MILLIS = 50;
+
     private final String server;
     private final CopyCheck check;
-    private final Function<String, Watch> watches;
+    private final Function<String, Optional<Watch>> watches;
     private final BooleanSupplier isUnregistered;
     private final Map<Long, Outcome> outcomes = new ConcurrentHashMap<>();
     private final AtomicInteger reportedFailures = new AtomicInteger();
 
-    /** @param isUnregistered see {@link CopyCheck.Site#isUnregistered} */
-    Pass(String server, CopyCheck check, Function<String, Watch> watches, BooleanSupplier isUnregistered) {
+    /**
+     * Creates a pass.
+     *
+     * @param watches returns none for a chunkserver that may belong to another mfsmaster
+     * @param isUnregistered see {@link CopyCheck.Site#isUnregistered}
+     */
+    Pass(String server, CopyCheck check, Function<String, Optional<Watch>> watches, BooleanSupplier isUnregistered) {
         this.server = server;
         this.check = check;
         this.watches = watches;
         this.isUnregistered = isUnregistered;
     }
 
-    /** Returns the outcomes by chunk. A chunk has none if a chunkserver has failed. */
-    Map<Long, Outcome> run(List<Long> chunks) throws InterruptedException {
+    /**
+     * Returns the outcomes by chunk. A chunk has none if a chunkserver has failed.
+     *
+     * @param permits each worker needs one
+     */
+    Map<Long, Outcome> run(List<Long> chunks, Semaphore permits) throws InterruptedException {
         Queue<Long> queue = new ConcurrentLinkedQueue<>(chunks);
         List<Thread> workers = new ArrayList<>();
         while (workers.size() < Math.min(WORKERS, chunks.size())) {
-            workers.add(Workers.startVirtual("check-copies", () -> work(queue)));
+            workers.add(Workers.startVirtual("check-copies", () -> awaitTurn(queue, permits)));
         }
         for (Thread worker : workers) {
             worker.join(); // Each request has a timeout.
         }
         return outcomes;
+    }
+
+    private void awaitTurn(Queue<Long> queue, Semaphore permits) throws InterruptedException {
+        while (!queue.isEmpty()) {
+            if (permits.tryAcquire(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+                try {
+                    work(queue);
+                    return;
+                } finally {
+                    permits.release();
+                }
+            }
+        }
     }
 
     private void work(Queue<Long> queue) {
@@ -102,7 +129,8 @@ final class Pass {
         @Override
         public Optional<ChunkCopies> open(String name) throws IOException {
             if (!opened.containsKey(name)) {
-                opened.put(name, connect(watches.apply(name)));
+                Optional<Watch> watch = watches.apply(name);
+                opened.put(name, watch.isPresent() ? connect(watch.get()) : Optional.empty());
             }
             return opened.getOrDefault(name, Optional.empty());
         }

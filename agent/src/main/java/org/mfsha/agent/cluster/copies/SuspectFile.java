@@ -47,10 +47,14 @@ record SuspectFile(Path file) {
         return groups;
     }
 
-    /** Removes the file if there is no group. */
+    /** Returns when the file was written, in milliseconds since 1970; 0 if it does not exist. */
+    long storedAt() throws IOException {
+        return Files.exists(file) ? Files.getLastModifiedTime(file).toMillis() : 0;
+    }
+
+    /** Creates no file without groups. An existing one stays, because its time shows that older files are outdated. */
     void write(List<Group> groups) throws IOException {
-        if (groups.isEmpty()) {
-            Files.deleteIfExists(file);
+        if (groups.isEmpty() && Files.notExists(file)) {
             return;
         }
         Stream<String> lines = groups.stream()

@@ -1,11 +1,13 @@
 package org.mfsha.agent.cluster.copies;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -13,6 +15,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -22,7 +26,9 @@ import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.requests.InMemoryRequester;
 import org.mfsha.agent.requests.RequestHandlers;
 import org.mfsha.agent.transport.Await;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
+import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.copies.SuspectCopies.Group;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.DurableFile;
@@ -52,6 +58,9 @@ final class AdmissionTest implements Admission.Master {
 
     private final Set<Long> resetConnections = ConcurrentHashMap.newKeySet();
     private volatile boolean hasLease = true;
+    private volatile List<FakeChunkserver> connected = List.of(survivor);
+    private volatile Runnable onList = () -> {};
+    private volatile Runnable onAdmit = () -> {};
 
     AdmissionTest() throws IOException {}
 
@@ -61,7 +70,7 @@ final class AdmissionTest implements Admission.Master {
     }
 
     @Test
-    void returningChunkserverIsRepairedAfterItsScanAndOnlyItsLatestConnectionIsAdmitted() throws Exception {
+    void returningChunkserverIsRepairedAfterItsScan() throws Exception {
         var admission = new Admission(agentThatSawAWrite(), this, stop);
         lost.isScanning = true;
         lost.reboot(OLD);
@@ -72,7 +81,7 @@ final class AdmissionTest implements Admission.Master {
         lost.isScanning = false;
 
         Await.until("the admission", () -> admitted.containsKey(3L));
-        assertThat(admitted).isEqualTo(Map.of(2L, OLD, 3L, NEW));
+        assertThat(admitted).isEqualTo(Map.of(1L, NEW, 2L, OLD, 3L, NEW));
         assertThat(admission.problems()).isEmpty();
     }
 
@@ -106,8 +115,11 @@ final class AdmissionTest implements Admission.Master {
         hasLease = false;
         lost.reboot(OLD);
         assertThat(verifier.watch(lost.name()).confirm()).isTrue();
+        verifier.setHeld(lost.name(), true);
+        verifier.setHeld(survivor.name(), true);
 
-        assertThat(verifier.pass(lost.name(), List.of(7L), this::hasLease)).hasSize(1);
+        assertThat(verifier.pass(lost.name(), List.of(7L), verifier.members(List.of()), this::hasLease))
+                .hasSize(1);
         assertThat(lost.value).isEqualTo(OLD);
         assertThat(verifier.suspects().chunksOn(lost.name())).containsExactly(7L);
     }
@@ -124,7 +136,127 @@ final class AdmissionTest implements Admission.Master {
         CopyVerifier started = start(List.of());
         new Admission(started, this, stop).onHeld(lost.address(), 1, 1);
         Await.asserted("the admission", () -> assertThat(admitted).containsEntry(1L, NEW));
-        Await.until("the removal of the file", () -> Files.notExists(directory.resolve("suspect-copies")));
+        started.known().accept(chunkservers(), 1, BootClock.nanos());
+        Await.asserted(
+                "the empty file",
+                () -> assertThat(directory.resolve("suspect-copies")).content().doesNotContain(lost.name()));
+    }
+
+    @Test
+    void chunkserverThatIsNotConnectedToThisMasterIsNoSource() throws Exception {
+        CopyVerifier verifier = agentThatSawAWrite();
+        lost.reboot(OLD);
+        assertThat(verifier.watch(lost.name()).confirm()).isTrue();
+        verifier.setHeld(lost.name(), true);
+
+        assertThat(verifier.pass(lost.name(), List.of(7L), verifier.members(List.of()), this::hasLease))
+                .hasSize(1);
+        assertThat(lost.value).isEqualTo(OLD);
+    }
+
+    @Test
+    void removedChunkserverIsForgottenAlthoughItAnswers() throws Exception {
+        CopyVerifier verifier = agentThatSawAWrite();
+        verifier.known().accept(new ChunkserverList(chunkservers().servers().subList(0, 1)), 1, BootClock.nanos());
+        Await.asserted(
+                "the removal", () -> assertThat(verifier.suspects().servers()).containsExactly(lost.name()));
+    }
+
+    @Test
+    void admissionWaitsForSourceThatIsAboutToRegister() throws Exception {
+        var admission = new Admission(agentThatSawAWrite(), this, stop);
+        var lists = new Semaphore(0);
+        onList = lists::release;
+        connected = List.of();
+        lost.reboot(OLD);
+        admission.onHeld(lost.address(), 1, 1);
+        Await.until("two attempts", () -> lists.availablePermits() > 1 || !admitted.isEmpty());
+        connected = List.of(survivor);
+
+        Await.asserted("the admission", () -> assertThat(admitted).containsEntry(1L, NEW));
+    }
+
+    @Test
+    void filesOfAgentsThatStartLaterAreUsed() throws Exception {
+        start(List.of()).addHandlers(peer, stop);
+        directory = Files.createDirectory(directory.resolve("later"));
+        SuspectFile.in(directory).write(List.of(new Group(List.of(lost.name()), List.of(7L))));
+
+        assertThat(start(List.of(new NodeId("m1"))).suspects().chunksOn(lost.name()))
+                .containsExactly(7L);
+    }
+
+    @Test
+    void outdatedFileNamesNoSource() throws Exception {
+        SuspectFile.in(directory).write(List.of(new Group(List.of(lost.name()), List.of(7L))));
+        Files.setLastModifiedTime(directory.resolve("suspect-copies"), FileTime.fromMillis(1_000));
+        start(List.of()).addHandlers(peer, stop);
+        directory = Files.createDirectory(directory.resolve("later"));
+        SuspectFile.in(directory).write(List.of(new Group(List.of(lost.name()), List.of(7L))));
+        SuspectFile.in(directory).write(List.of());
+        lost.value = NEW;
+        survivor.value = OLD;
+
+        new Admission(start(List.of(new NodeId("m1"))), this, stop).onHeld(lost.address(), 1, 1);
+        Await.until("the admission", () -> admitted.containsKey(1L));
+        assertThat(admitted).containsEntry(1L, NEW);
+    }
+
+    @Test
+    void passesShareFewWorkers() throws Exception {
+        CopyVerifier verifier = agentThatSawAWrite();
+        lost.reboot(OLD);
+        assertThat(verifier.watch(lost.name()).confirm()).isTrue();
+        verifier.setHeld(lost.name(), true);
+        var working = new Semaphore(0);
+        var mayEnd = new Semaphore(0);
+        for (int pass = 0; pass < 12; pass++) {
+            Workers.startVirtual(
+                    "pass",
+                    () -> verifier.pass(lost.name(), List.of(7L), verifier.members(List.of()), () -> {
+                        working.release();
+                        mayEnd.acquireUninterruptibly();
+                        return false;
+                    }));
+        }
+
+        assertThat(working.tryAcquire(8, 30, TimeUnit.SECONDS)).isTrue();
+        assertThat(working.tryAcquire(1, TimeUnit.SECONDS)).isFalse();
+        mayEnd.release(12);
+        assertThat(working.tryAcquire(4, 30, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void registrationsFromAnotherHostNeitherDelayTheAdmissionNorPreventTheReset() throws Exception {
+        var admission = new Admission(agentThatSawAWrite(), this, stop);
+        onList = () -> {
+            onList = () -> {};
+            admission.onHeld(lost.address(), 1L << Short.SIZE, 2);
+        };
+        lost.reboot(OLD);
+        admission.onHeld(lost.address(), 1, 1);
+        Await.until("the later admission", () -> admitted.containsKey(2L));
+        assertThat(admitted).containsEntry(1L, NEW);
+
+        lost.isScanning = true;
+        lost.reboot(OLD);
+        admission.onHeld(lost.address(), 3, 3);
+        Await.asserted("the reset", () -> assertThat(resetConnections).containsExactly(1L));
+    }
+
+    @Test
+    void secondPowerFailureDuringTheHoldIsRepairedToo() throws Exception {
+        var admission = new Admission(agentThatSawAWrite(), this, stop);
+        onList = () -> {
+            onList = () -> {};
+            admission.onHeld(lost.address(), 2, 2);
+        };
+        onAdmit = () -> assertThatCode(() -> lost.reboot(OLD)).doesNotThrowAnyException();
+        lost.reboot(OLD);
+        admission.onHeld(lost.address(), 1, 1);
+
+        Await.until("the later admission", () -> admitted.containsKey(2L));
+        assertThat(admitted).containsEntry(2L, NEW);
     }
 
     @Test
@@ -158,6 +290,7 @@ final class AdmissionTest implements Admission.Master {
     @Override
     public void admit(long ticket) {
         admitted.put(ticket, lost.value);
+        onAdmit.run();
     }
 
     @Override
@@ -172,9 +305,15 @@ final class AdmissionTest implements Admission.Master {
 
     @Override
     public ChunkserverList chunkservers() {
+        onList.run();
         return new ChunkserverList(Stream.of(lost, survivor)
                 .map(server -> new Chunkserver(
-                        "127.0.0.1", server.address().getPort(), new MooseVersion(0, 0, 0), false, false, Disks.NONE))
+                        "127.0.0.1",
+                        server.address().getPort(),
+                        new MooseVersion(0, 0, 0),
+                        connected.contains(server),
+                        false,
+                        Disks.NONE))
                 .toList());
     }
 }
