@@ -84,14 +84,18 @@ bool client_awaits_change(const struct client *client) {
     return false;
 }
 
+static void count_refusal(uint64_t *slots, uint32_t session) {
+    uint64_t *slot = &slots[session % REFUSAL_SLOTS];
+    STORE(*slot, (uint64_t) session << 32 | (uint32_t) (*slot + 1));
+}
+
 static void on_registration_reply(struct client *client, struct reply reply) {
     const uint8_t code = client->register_code;
     client->phase = UNREGISTERED;
     if (code == RECONNECT && reply.length > 0 && reply.payload[reply.length - 1] == STATUS_OK) {
         client->has_session = true;
     } else if (code == RECONNECT) {
-        uint64_t *slot = &registrations->refusals[client->session % REFUSAL_SLOTS];
-        STORE(*slot, (uint64_t) client->session << 32 | (uint32_t) (*slot + 1));
+        count_refusal(registrations->refusals, client->session);
     } else if ((code == NEW_SESSION || code == NEW_META_SESSION) && reply.length >= NEW_SESSION_REPLY_BYTES) {
         client->session = (uint32_t) decode(reply.payload + 4, 4);
         client->session_flags = reply.payload[SESSION_FLAGS_OFFSET];
@@ -238,6 +242,7 @@ int64_t client_scan_output(struct client *client, const struct iovec *part) {
     if (client->phase == REGISTERING && type == MATOCL_FUSE_REGISTER) {
         on_registration_reply(client, reply);
         if (is_fenced(client, reply)) {
+            count_refusal(registrations->fenced_refusals, client->session);
             discard(part);
         }
         return status->end;

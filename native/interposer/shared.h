@@ -127,6 +127,9 @@ struct registrations {
     /* The session ID in the upper half, and in the lower one a counter of the reconnections that mfsmaster refused. */
     uint64_t refusals[REFUSAL_SLOTS];
 
+    /* The same for those refusals that were discarded, because the session is fenced. */
+    uint64_t fenced_refusals[REFUSAL_SLOTS];
+
     /* The session ID divided by PEER_SLOTS, then the address and the port of its last accepted registration. */
     uint64_t peers[PEER_SLOTS];
 };

@@ -257,10 +257,19 @@ static const struct registrations *registrations_of(const struct link *link) {
     return &((const struct status_page *) link->status)->registrations;
 }
 
+static int64_t refusals_in(const uint64_t *slots, int64_t session) {
+    const uint64_t slot = LOAD(slots[(uint64_t) session % REFUSAL_SLOTS]);
+    return slot >> 32 == (uint64_t) session ? (uint32_t) slot : 0;
+}
+
 /* Returns a counter that grows with each refused reconnection of a session, or 0 if none is known. */
 int64_t control_refusals(const struct link *link, int64_t session) {
-    const uint64_t slot = LOAD(registrations_of(link)->refusals[(uint64_t) session % REFUSAL_SLOTS]);
-    return slot >> 32 == (uint64_t) session ? (uint32_t) slot : 0;
+    return refusals_in(registrations_of(link)->refusals, session);
+}
+
+/* Like control_refusals, but counts only the refusals that were discarded. */
+int64_t control_fenced_refusals(const struct link *link, int64_t session) {
+    return refusals_in(registrations_of(link)->fenced_refusals, session);
 }
 
 /* Returns address:32 port:16 of the connection on which a session has last registered, or 0 if that is not known. */

@@ -336,6 +336,7 @@ static void only_the_client_of_a_fenced_session_does_not_learn_that_it_is_unknow
     CHECK(is_answered("0:60 2:1 " CLIENT_VERSION " 0:8", "7 0:48 35:1"));
     control_fence_sessions(&agent, (int64_t[]) {9}, 1);
     CHECK(is_answered(RECONNECTION, "35:1"));
+    CHECK(control_refusals(&agent, SESSION) == 4 && control_fenced_refusals(&agent, SESSION) == 2);
 }
 
 static void session_has_the_peer_of_its_last_accepted_registration(void) {

@@ -18,13 +18,16 @@ public record EvictedSessions(List<Evicted> sessions) {
     /** The list of a cluster that has removed no session. */
     public static final EvictedSessions NONE = new EvictedSessions(List.of());
 
+    private static final long SERIALS_PER_EPOCH = 1_000_000;
+
     /**
      * One of these sessions.
      *
      * @param serial higher for a later eviction; clocks would not be reliable
      * @param address the dotted IPv4 address with which mfsmaster has listed the session
+     * @param lifted whether the ID has been in use since. The entry remains, so that no merge brings the fence back
      */
-    public record Evicted(long serial, long id, String address, String mountPoint) {}
+    public record Evicted(long serial, long id, String address, String mountPoint, boolean lifted) {}
 
     /** Sorts the list, and drops the oldest sessions beyond the limit of the interposer. */
     public EvictedSessions {
@@ -32,6 +35,7 @@ public record EvictedSessions(List<Evicted> sessions) {
         sessions = sessions.stream()
                 .sorted(Comparator.comparingLong(Evicted::serial)
                         .thenComparingLong(Evicted::id)
+                        .thenComparing(Evicted::lifted)
                         .thenComparing(Evicted::address)
                         .thenComparing(Evicted::mountPoint)
                         .reversed())
@@ -40,12 +44,30 @@ public record EvictedSessions(List<Evicted> sessions) {
                 .toList();
     }
 
-    /** Returns this list with further sessions, which are its newest. */
-    public EvictedSessions plus(List<Session> removed) {
-        long serial = sessions.isEmpty() ? 1 : sessions.getFirst().serial() + 1;
+    /** Returns the sessions whose mounts are refused. */
+    public List<Evicted> fenced() {
+        return sessions.stream().filter(session -> !session.lifted()).toList();
+    }
+
+    /**
+     * Returns this list with further sessions, which are its newest.
+     *
+     * @param epoch that of the leader; it makes them newer than the entries of earlier leaders that this list lacks
+     */
+    public EvictedSessions plus(List<Session> removed, long epoch) {
+        long serial = Math.max(sessions.isEmpty() ? 1 : sessions.getFirst().serial() + 1, epoch * SERIALS_PER_EPOCH);
         return merge(new EvictedSessions(removed.stream()
-                .map(session -> new Evicted(serial, session.id(), session.address(), session.mountPoint()))
+                .map(session -> new Evicted(serial, session.id(), session.address(), session.mountPoint(), false))
                 .toList()));
+    }
+
+    /** Returns this list with the fences of these session IDs lifted. A later eviction fences them again. */
+    public EvictedSessions lift(Set<Long> ids) {
+        return new EvictedSessions(sessions.stream()
+                .map(old -> ids.contains(old.id())
+                        ? new Evicted(old.serial(), old.id(), old.address(), old.mountPoint(), true)
+                        : old)
+                .toList());
     }
 
     /** Returns the sessions of both lists. */

@@ -189,8 +189,8 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
         this.announcements = new LateAnnouncements(virtualIp.announcements()::announceAgain, this::awaitsPeers);
         this.reverted = new RevertedChunkReporter(this, tailer, firstVersion, cluster.history());
         this.mounts = new MountMonitor(virtualIp.endpoint(), master().interposer(), recovery.formerPeers(), hostNames);
-        this.fence =
-                EvictionFence.of(context.evictions(), cluster, context.network(), master().interposer(), hostNames);
+        this.fence = EvictionFence.of(
+                context.evictions(), cluster, context.network(), epoch(), master().interposer(), mounts, hostNames);
         // The recovery is cancelled before the deletions are forgotten, because it would then enable the chunk jobs.
         this.leadership = new Leadership(
                 closed,

@@ -77,6 +77,8 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     private static final NativeFunction HAS_LOST_REPORTS =
             SynchronousLibrary.bind("control_has_lost_reports", INT, POINTER);
     private static final NativeFunction REFUSALS = SynchronousLibrary.bind("control_refusals", LONG, POINTER, LONG);
+    private static final NativeFunction FENCED_REFUSALS =
+            SynchronousLibrary.bind("control_fenced_refusals", LONG, POINTER, LONG);
     private static final NativeFunction PEER_OF = SynchronousLibrary.bind("control_peer_of", LONG, POINTER, LONG);
     private static final NativeFunction RECORDS_SIZE = SynchronousLibrary.bind("control_records_size", LONG);
     private static final NativeFunction TAKE_RECORDS =
@@ -368,6 +370,11 @@ public final class Interposer implements ReplyControl, AutoCloseable {
      */
     public long refusals(long session) {
         return callIfOpen(REFUSALS, link, session);
+    }
+
+    /** Like {@link #refusals}, but counts only those that were discarded; see {@link #fenceSessions}. */
+    public long fencedRefusals(long session) {
+        return callIfOpen(FENCED_REFUSALS, link, session);
     }
 
     /**

@@ -99,18 +99,10 @@ public final class MasterSessions {
      *
      * @param evidence completes the sentence "The mount has ended, because ...", for the log
      * @return the sessions that are still connected, and have therefore not been removed
+     * @throws IOException also if the fence cannot be stored; no session has then been removed
      */
     public List<Session> remove(List<Session> sessions, String evidence) throws IOException, InterruptedException {
-        if (!sessions.isEmpty()) {
-            fence.add(sessions);
-        }
-        List<Session> connected = new ArrayList<>();
-        for (Session session : sessions) {
-            if (!removeFenced(session, evidence)) {
-                connected.add(session);
-            }
-        }
-        return connected;
+        return sessions.isEmpty() ? List.of() : fence.remove(sessions, session -> removeFenced(session, evidence));
     }
 
     private boolean removeFenced(Session session, String evidence) throws IOException {

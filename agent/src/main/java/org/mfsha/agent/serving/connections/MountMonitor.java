@@ -57,6 +57,7 @@ public final class MountMonitor implements LeaderTask {
     private Duration interval = MIN_INTERVAL;
     private volatile Optional<PeerCounts> mounts = Optional.empty();
     private volatile Set<Long> refused = Set.of();
+    private volatile Set<Long> connected = Set.of();
     private volatile List<Problem> problems = List.of();
 
     /** The sessions that were disconnected in the first list after the takeover. */
@@ -108,6 +109,7 @@ public final class MountMonitor implements LeaderTask {
                 health.update(sessions, interposer::refusals, Instant.now().truncatedTo(ChronoUnit.SECONDS));
         List<Problem> found = new ArrayList<>(report.problem().stream().toList());
         refused = report.refused();
+        connected = connectedIds(sessions);
         absentLocks.update(sessions, this::isRefused);
         requestLocks(master);
         absentLocks.problem().ifPresent(found::add);
@@ -172,6 +174,22 @@ public final class MountMonitor implements LeaderTask {
     /** Returns whether mfsmaster has refused a reconnection of the session between the last two polls. */
     boolean isRefused(long session) {
         return refused.contains(session);
+    }
+
+    /** Returns those of the sessions that are connected now. Asks mfsmaster only if one was at the last poll. */
+    Set<Long> connectedAmong(Set<Long> sessions) throws IOException {
+        if (sessions.stream().noneMatch(connected::contains)) {
+            return Set.of();
+        }
+        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
+            return connectedIds(master.sessions().sessions()).stream()
+                    .filter(sessions::contains)
+                    .collect(Collectors.toSet());
+        }
+    }
+
+    private static Set<Long> connectedIds(List<Session> sessions) {
+        return sessions.stream().filter(Session::connected).map(Session::id).collect(Collectors.toSet());
     }
 
     /** Stops waiting for the peers at these dotted IPv4 addresses. */

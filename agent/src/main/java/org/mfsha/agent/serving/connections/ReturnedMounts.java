@@ -25,7 +25,7 @@ final class ReturnedMounts {
     private final UnaryOperator<String> hostName;
     private Map<Long, Attempts> attempts = Map.of();
 
-    /** @param refusals returns a session's counter of refused reconnections, including those before its eviction */
+    /** @param refusals returns a session's counter of discarded refusals, including those before its eviction */
     ReturnedMounts(LongUnaryOperator refusals, UnaryOperator<String> hostName) {
         this.refusals = refusals;
         this.hostName = hostName;
@@ -35,7 +35,7 @@ final class ReturnedMounts {
     Optional<Problem> update(EvictedSessions evicted, long now) {
         Map<Long, Attempts> latest = new HashMap<>();
         List<Evicted> returned = new ArrayList<>();
-        for (Evicted session : evicted.sessions()) {
+        for (Evicted session : evicted.fenced()) {
             long count = refusals.applyAsLong(session.id());
             Attempts before = attempts.getOrDefault(session.id(), new Attempts(count, now));
             long reportUntil = count > before.count ? now + SILENCE.toNanos() : before.reportUntil;
