@@ -3,8 +3,6 @@ package org.mfsha.lab.safeoperations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.mfsha.lab.system.HostProcess;
-import org.mfsha.lab.system.Signals;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +19,8 @@ import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.HostProcess;
+import org.mfsha.lab.system.Signals;
 
 /**
  * Tests that no node serves with its own MooseFS configuration files, even without any {@code mfsha apply}. The
