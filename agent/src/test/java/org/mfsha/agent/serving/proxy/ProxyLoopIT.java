@@ -284,14 +284,15 @@ final class ProxyLoopIT implements ProxyLoop.Host {
             byte[] content = new byte[20_000];
             int requests = 90;
             List<RawMount> mounts = new ArrayList<>();
-            while (mounts.size() <= ProxyLoop.MAX_RETAINED_BYTES / content.length / requests) {
+            // Without the largest, 2 MB remain for the buffers that grow while mfsmaster is slow to read.
+            while (mounts.size() < ProxyLoop.MAX_RETAINED_BYTES / content.length / requests) {
                 mounts.add(mount());
             }
             RawMount largest = mounts.get(1);
             master.interposer().shortenLease(0); // The proxy keeps each request until its reply.
 
             for (RawMount mount : mounts) {
-                for (int id = 1; id <= requests + (mount.equals(largest) ? 10 : 0); id++) {
+                for (int id = 1; id <= requests + (mount.equals(largest) ? 60 : 0); id++) {
                     mount.send(setValue(id, MISSING_INODE, content));
                 }
             }
