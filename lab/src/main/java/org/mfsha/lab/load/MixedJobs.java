@@ -129,12 +129,6 @@ public final class MixedJobs implements AutoCloseable {
         guests.add(logs.addGuest(mount, pause, observer));
     }
 
-    /** Returns whether a finding is a lasting stale read of a reader that neither locks nor reopens its file. */
-    public static boolean isStaleOpenFile(Finding finding) {
-        return finding.kind() == Finding.Kind.LASTING_SHARED_READS
-                && finding.anomaly().operation().path().contains(RewriteLoad.KEPT_OPEN);
-    }
-
     private List<Load> loads() {
         return List.of(images, logs, database, counters, rewrites);
     }

@@ -23,9 +23,6 @@ import org.mfsha.lab.load.FileOperation.Kind;
  * depends on invalidations.
  */
 final class RewriteLoad extends Load {
-    /** The start of the name of each file whose reader keeps it open. */
-    static final String KEPT_OPEN = "/kept-open";
-
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(400);
     private static final Duration READ_INTERVAL = Duration.ofMillis(50);
 
@@ -44,7 +41,7 @@ final class RewriteLoad extends Load {
             Path reader = mounts.get((i + 1) % mounts.size());
             List<VersionFile> pair = List.of(
                     new VersionFile(directory + "/reopened" + i, writer, reader, false),
-                    new VersionFile(directory + KEPT_OPEN + i, writer, reader, true));
+                    new VersionFile(directory + "/kept-open" + i, writer, reader, true));
             files.addAll(pair);
             startWorker(directory + "-writer" + i, WRITE_INTERVAL, () -> pair.forEach(VersionFile::write));
             startWorker(

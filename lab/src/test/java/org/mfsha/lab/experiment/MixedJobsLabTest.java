@@ -1,6 +1,5 @@
 package org.mfsha.lab.experiment;
 
-import static java.util.function.Predicate.not;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -56,11 +55,7 @@ class MixedJobsLabTest {
             MixedJobs.Report report = round.verify();
 
             String context = Cluster.SAFETY_VIOLATION + "; " + fault + "; seed " + seed;
-            // The guarantee covers readers that lock or reopen (docs/internals/rare-cases.md, "A file that stays
-            // open").
-            assertThat(report.models().violations().stream().filter(not(MixedJobs::isStaleOpenFile)))
-                    .as(context)
-                    .isEmpty();
+            assertThat(report.models().violations()).as(context).isEmpty();
             assertThat(MixedRound.violations(report)).as(context).isEmpty();
             assertThat(survivors.take().withoutInterruptedSnapshots().errors())
                     .as("errors after %s", fault)

@@ -41,7 +41,7 @@ import org.mfsha.moosefs.wire.ProtocolException;
  *
  * <p>{@link #onRequest} lists the protections that answer a request themselves, {@link #waitOf} those that delay it,
  * {@link #forward} those that change it, and {@link #onReply} those that retry or correct its reply. Everything else
- * passes unchanged. A delayed request delays no other, except for the file locks of a mount that may have old data.
+ * passes unchanged. A delayed request delays no other, unless {@link Caches} must keep its mount from reading old data.
  * Each request gets exactly one reply, and is repeated only after the master has refused it, or if it changes nothing.
  *
  * <p>Clients are not trusted. A read-only session never delays a write, and no session can prolong the recovery beyond
@@ -99,7 +99,7 @@ public final class RecoveryPolicy {
         late = new LateMounts(inherited, previous.mounts().disconnectedFor(), sessions, phase);
         locks = new ChunkLocks(inherited, complete, sessions, phase, now);
         registration = new UnregisteredChunks(phase, now);
-        caches = new Caches(inherited, sessions, locks, late, phase);
+        caches = new Caches(inherited, previous.withKnownReservations(), sessions, locks, late, phase);
         appends = new Appends(
                 inherited, previous.withKnownReservations(), previous.restored(), sessions, locks, late, phase, now);
         resends = new Resends(inherited.changes(), previous.absent().unrecorded(), delivered, sessions, phase);
@@ -277,7 +277,10 @@ public final class RecoveryPolicy {
                 || appends.delays(request, now)
                 || resends.delays(request, now)
                 || commands.delays(request);
-        return added ? Wait.ADDED : locks.waitOf(request, now);
+        Wait wait = added ? Wait.ADDED : locks.waitOf(request, now);
+        return wait == Wait.NONE && !appends.mayAwait(request) && caches.awaitsReaders(request, now)
+                ? Wait.FOR_READERS
+                : wait;
     }
 
     /** Sends a request to the master, with the changes that the protections need, or delivers its held reply. */

@@ -47,6 +47,9 @@ final class AppendDelay {
     /** The number of each connection's reservations that have not been forwarded yet. */
     private final Map<Client, Integer> waiting = new HashMap<>();
 
+    /** The number of these reservations for each inode. */
+    private final Map<Long, Integer> waitingByFile = new HashMap<>();
+
     /** @param carriedOver the sessions whose reservations the master has */
     AppendDelay(
             InheritedState inherited,
@@ -128,11 +131,17 @@ final class AppendDelay {
 
     void arrived(Request append) {
         waiting.merge(append.client(), 1, Integer::sum);
+        waitingByFile.merge(Messages.inode(append.packet()), 1, Integer::sum);
     }
 
     /** Records that a reservation has been forwarded or abandoned. It never returns to the proxy. */
     void left(Request append) {
         waiting.computeIfPresent(append.client(), (_, count) -> count > 1 ? count - 1 : null);
+        waitingByFile.computeIfPresent(Messages.inode(append.packet()), (_, count) -> count > 1 ? count - 1 : null);
+    }
+
+    boolean hasWaitingAppend(long inode) {
+        return waitingByFile.containsKey(inode);
     }
 
     void remove(Client client) {

@@ -128,6 +128,11 @@ public final class Appends {
         return request.reservesAppend() && delay.delays(request, now);
     }
 
+    /** Returns whether a request concerns the data of a file with a waiting append, which may be waiting for it. */
+    public boolean mayAwait(Request request) {
+        return request.concernsData() && delay.hasWaitingAppend(Messages.inode(request.packet()));
+    }
+
     /** Records that a request goes to the master now. */
     public void forwarded(Request request, long now) {
         if (!request.reservesAppend()) {

@@ -29,6 +29,9 @@ final class BlockedPages {
     /** The number of waiting requests for each position. */
     private final Map<Slot, Integer> positions = new HashMap<>();
 
+    /** The number of delayed appends and truncations for each inode. */
+    private final Map<Long, Integer> resized = new HashMap<>();
+
     private int addedDataWaits;
 
     /** Records why a request waits now, which replaces its earlier reason. */
@@ -58,10 +61,17 @@ final class BlockedPages {
         Optional<Slot> position = request.reservesAppend()
                 ? Optional.of(new Slot(Messages.inode(request.packet()), ANY_INDEX))
                 : request.slot();
-        position.ifPresent(slot -> positions.merge(slot, change, (old, _) -> old + change == 0 ? null : old + change));
-        if (wait == Wait.ADDED && request.concernsData()) {
+        position.ifPresent(slot -> add(positions, slot, change));
+        if ((wait == Wait.ADDED || wait == Wait.FOR_READERS) && request.concernsData()) {
             addedDataWaits += change;
         }
+        if (wait == Wait.ADDED && request.type() == Messages.TRUNCATE) {
+            add(resized, Messages.inode(request.packet()), change);
+        }
+    }
+
+    private static <K> void add(Map<K, Integer> counts, K key, int change) {
+        counts.merge(key, change, (old, _) -> old + change == 0 ? null : old + change);
     }
 
     /** Returns whether an invalidation of this position would probably wait for a page. */
@@ -84,7 +94,12 @@ final class BlockedPages {
                 || positions.keySet().stream().anyMatch(slot -> isInvalidated.test(slot.inode()));
     }
 
+    /** Returns whether a delayed append or truncation may hold a page of a file that passes the test. */
+    boolean holdsPageOf(LongPredicate isInvalidated) {
+        return resized.size() >= THREADS || resized.keySet().stream().anyMatch(isInvalidated::test);
+    }
+
     int entries() {
-        return waits.size() + positions.size();
+        return waits.size() + positions.size() + resized.size();
     }
 }

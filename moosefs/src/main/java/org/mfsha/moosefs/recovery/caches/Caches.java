@@ -3,6 +3,7 @@ package org.mfsha.moosefs.recovery.caches;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.mfsha.moosefs.recovery.clients.BlockedFiles;
 import org.mfsha.moosefs.recovery.clients.Client;
 import org.mfsha.moosefs.recovery.clients.Phase;
@@ -21,7 +22,8 @@ import org.mfsha.moosefs.wire.Packet;
  *
  * <p>The master sends its notifications only to connected clients, so the proxy replaces those that a mount has missed.
  * A request that waits in the proxy can also keep its mount from applying any invalidation. While a mount may have old
- * data for either reason, it gets no file lock, and keeps no pages when it opens a file.
+ * data for either reason, it gets no file lock, and keeps no pages when it opens a file. Changes of its open files wait
+ * for the {@link BlockedReaders}.
  */
 public final class Caches {
     /**
@@ -41,6 +43,7 @@ public final class Caches {
     private final LateMountView late;
     private final Phase phase;
     private final MissedInvalidations missed;
+    private final BlockedReaders readers;
     private final BlockedFiles<Reader> blocked = new BlockedFiles<>();
 
     /** Contains the connections whose mounts understand the proxy's invalidations. */
@@ -49,20 +52,35 @@ public final class Caches {
     /** Contains the connections that continue a session, if their mounts understand the proxy's invalidations. */
     private final Map<Client, CacheRefresh> refreshes = new HashMap<>();
 
-    /** Creates the protection. */
-    public Caches(InheritedState inherited, Sessions sessions, LockView locks, LateMountView late, Phase phase) {
+    /**
+     * Creates the protection.
+     *
+     * @param carriedOver the sessions whose reservations the new master has
+     */
+    public Caches(
+            InheritedState inherited,
+            Set<Long> carriedOver,
+            Sessions sessions,
+            LockView locks,
+            LateMountView late,
+            Phase phase) {
         this.inherited = inherited;
         this.sessions = sessions;
         this.locks = locks;
         this.late = late;
         this.phase = phase;
         this.missed = new MissedInvalidations(inherited);
+        this.readers = new BlockedReaders(inherited, carriedOver, sessions, locks, phase);
     }
 
     /** Adds a connection that the policy keeps. */
     public void add(Client client, long now) {
         if (client.isSupportedVersion()) {
-            mounts.put(client, new MountCache(client, sessions, locks, now));
+            var cache = new MountCache(client, sessions, locks, now);
+            mounts.put(client, cache);
+            if (!client.isReadOnly()) {
+                readers.add(client.session(), cache);
+            }
         }
     }
 
@@ -111,6 +129,11 @@ public final class Caches {
         return request.truncates() && !reachesAllCaches(Messages.inode(request.packet()), now);
     }
 
+    /** Returns whether the end of a write or a truncation must wait until other mounts can apply its invalidation. */
+    public boolean awaitsReaders(Request request, long now) {
+        return readers.delays(request, now);
+    }
+
     /** Records why a request waits now, or that it does not. */
     public void waits(Request request, Wait wait, long now) {
         cacheOf(request.client()).ifPresent(cache -> cache.waits(request, wait, now));
@@ -157,6 +180,10 @@ public final class Caches {
     public void answered(Request request, Packet reply) {
         if (request.truncates()) {
             missed.truncated(request, reply);
+        } else if (request.type() == Messages.OPEN
+                && Messages.status(reply) == Messages.OK
+                && !request.client().isReadOnly()) {
+            readers.opened(request.session(), Messages.inode(request.packet()));
         }
     }
 
@@ -179,6 +206,7 @@ public final class Caches {
     /** Call this in each tick, before the delayed requests are reconsidered. */
     public void expire() {
         blocked.clear();
+        readers.expire();
     }
 
     /**
@@ -219,7 +247,7 @@ public final class Caches {
     /** Forgets a connection that has ended or has been handed over. */
     public void remove(Client client) {
         refreshes.remove(client);
-        mounts.remove(client);
+        Optional.ofNullable(mounts.remove(client)).ifPresent(cache -> readers.remove(client.session(), cache));
     }
 
     private Optional<MountCache> cacheOf(Client client) {

@@ -150,6 +150,19 @@ final class MountCache {
                 || (queue.isBehind(now) ? !withheld.isEmpty() : withheldFiles.contains(lockedInode));
     }
 
+    /**
+     * Returns whether an invalidation may be waiting for the page of a delayed append or truncation. A withheld one
+     * counts too, because the previous master may have sent its own for that file.
+     */
+    boolean awaitsDelayedPage() {
+        return pages.holdsPageOf(inode -> queue.contains(inode) || withheldFiles.contains(inode));
+    }
+
+    /** Returns whether an invalidation may be waiting for the page of a call that the mount has yet to resend. */
+    boolean mayAwaitInterruptedCall(long now) {
+        return isResending(now) && !isCurrent(now);
+    }
+
     /** Returns whether the mount has got all its invalidations, and has had time to apply them. */
     boolean isCurrent(long now) {
         checkForBlock(now);

@@ -4,5 +4,6 @@
  * <p>The policy calls {@code Caches}. {@code MissedInvalidations} lists the recently changed chunks, and a
  * {@code CacheRefresh} makes their invalidations for one mount. All invalidations pass through that mount's
  * {@code MountCache}, which combines its {@code BlockedPages} with its {@code InvalidationQueue}.
+ * {@code BlockedReaders} delays the changes whose invalidations a mount could not apply.
  */
 package org.mfsha.moosefs.recovery.caches;

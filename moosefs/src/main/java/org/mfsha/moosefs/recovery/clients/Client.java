@@ -176,6 +176,11 @@ public final class Client {
         return new ArrayList<>(requests.values());
     }
 
+    /** Returns the number of {@link #requests}. */
+    public int requestCount() {
+        return requests.size();
+    }
+
     /** Runs work for this connection, so that a defect in it affects no other; see {@link Endpoint#fail}. */
     public void isolate(Runnable work) {
         try {

@@ -15,5 +15,8 @@ public enum Wait {
     FOR_CHUNK,
 
     /** Plain MooseFS would have answered the request. */
-    ADDED
+    ADDED,
+
+    /** Like {@link #ADDED}, but the request waits only until another mount can apply its invalidation. */
+    FOR_READERS
 }

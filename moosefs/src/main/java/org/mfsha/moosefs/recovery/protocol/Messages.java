@@ -143,7 +143,7 @@ public final class Messages {
         return reply.payload().length == 5 ? u8(reply, 4) : OK;
     }
 
-    /** Returns the inode of a well-formed request for a chunk or a lock, of a TRUNCATE, or of an invalidation. */
+    /** Returns the inode of a well-formed request for a chunk or a lock, a TRUNCATE, an OPEN or an invalidation. */
     public static long inode(Packet request) {
         return u32(request, request.type() == WRITE_CHUNK_END ? 12 : 4);
     }
@@ -155,6 +155,7 @@ public final class Messages {
             case READ_CHUNK, WRITE_CHUNK -> length == 13; // id:32 inode:32 index:32 flags:8
             case TRUNCATE -> length >= 25; // id:32 inode:32 flags:8 credentials length:64
             case WRITE_CHUNK_END -> length >= 24; // id:32 chunk:64 inode:32 ...
+            case OPEN -> length >= 8; // id:32 inode:32 ...
             case FLOCK -> length == 21;
             case POSIX_LOCK -> length == 42;
             default -> true;
@@ -349,6 +350,9 @@ public final class Messages {
      * (mfs_fuse.c, mfs_open; 3.0.117 and 4.59.2). Returns any other reply unchanged.
      */
     public static Packet withoutKeptPages(Packet reply) {
+        if (reply.type() != LOOKUP + 1 && reply.type() != OPEN + 1) {
+            return reply;
+        }
         byte[] payload = reply.payload().clone();
         if (reply.type() == LOOKUP + 1 && payload.length >= LOOKUP_FLAGS_OFFSET + 2) {
             payload[LOOKUP_FLAGS_OFFSET] &= (byte) ~(LOOKUP_KEEPS_PAGES >> Byte.SIZE);

@@ -44,6 +44,7 @@ final class CachesTest {
         Mount writer = scenario.reconnect(1);
         writer.assertForwarded(write(1, FILE));
         writer.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+        scenario.advance(1_000);
         writer.assertForwarded(writeEnd(1, FILE, CHUNK));
         writer.assertDelivered(status(END, 1, 0));
         Mount late = scenario.new Mount(2);
