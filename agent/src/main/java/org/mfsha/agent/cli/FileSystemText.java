@@ -1,11 +1,13 @@
 package org.mfsha.agent.cli;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
 import org.mfsha.agent.status.ChunkCounts;
 import org.mfsha.agent.status.FileSystemStatus;
+import org.mfsha.agent.status.MetaloggerStatus;
 import org.mfsha.agent.status.PeerCounts;
 import org.mfsha.agent.status.RecordJson;
 
@@ -28,7 +30,28 @@ record FileSystemText(AnsiStyle style) {
         if (fileSystem.chunks().filter(chunks -> chunks.missing() > 0).isPresent()) {
             lines.add(INDENT + "`mfscli -SMF` lists the files with missing chunks");
         }
+        fileSystem.metaloggers().map(this::metaloggers).ifPresent(lines::addAll);
         return lines;
+    }
+
+    private List<String> metaloggers(List<MetaloggerStatus> all) {
+        List<String> lines = new ArrayList<>();
+        all.stream()
+                .sorted(Comparator.comparing(host -> host.state() == MetaloggerStatus.State.CONNECTED))
+                .limit(MAX_NAMED)
+                .forEach(host -> lines.add((lines.isEmpty() ? "Metaloggers:  " : INDENT) + describe(host)));
+        if (all.size() > MAX_NAMED) {
+            lines.add(INDENT + "and " + number(all.size() - MAX_NAMED) + " more; see `mfsha status --json`");
+        }
+        return lines;
+    }
+
+    private String describe(MetaloggerStatus host) {
+        String state = RecordJson.label(host.state());
+        String position = ", at position " + host.position();
+        return host.state() == MetaloggerStatus.State.CONNECTED
+                ? host.address() + " " + state + position
+                : host.address() + " " + style.warning(state) + position + " since " + host.updated();
     }
 
     private String counts(PeerCounts peers) {

@@ -74,7 +74,7 @@ public final class Key<T> {
     public static final Key<Long> DETECTION_MILLIS =
             new Key<>("DETECTION_MILLIS", number(50, 600_000), "500", CLUSTER, RESTART);
 
-    static final Key<List<Subnet>> METALOGGERS = new Key<>("METALOGGERS", SUBNETS, "", MASTERS, RELOAD);
+    public static final Key<List<Subnet>> METALOGGERS = new Key<>("METALOGGERS", SUBNETS, "", MASTERS, RELOAD);
     public static final Key<Long> MASTER_HANG_MILLIS =
             new Key<>("MASTER_HANG_MILLIS", number(100, 3_600_000), "3000", MASTERS, RELOAD);
     public static final Key<Long> START_TIMEOUT_MILLIS =

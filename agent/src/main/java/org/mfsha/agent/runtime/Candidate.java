@@ -3,6 +3,7 @@ package org.mfsha.agent.runtime;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,9 +48,12 @@ import org.mfsha.agent.role.ChartsSync;
 import org.mfsha.agent.role.ReplicaController;
 import org.mfsha.agent.role.ReplicaReport;
 import org.mfsha.agent.serving.connections.MasterSessions;
+import org.mfsha.agent.serving.metaloggers.MetaloggerMonitor;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.serving.vip.VirtualIpMonitor;
 import org.mfsha.agent.status.ArchiveStatus;
+import org.mfsha.agent.status.KnownMetalogger;
+import org.mfsha.agent.status.NodeReport.Serving;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemRegistry;
 import org.mfsha.agent.status.ProblemSource;
@@ -60,6 +64,7 @@ import org.mfsha.agent.transport.StreamServer;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.election.Coordinator;
+import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
@@ -92,6 +97,7 @@ final class Candidate implements LocalNode {
     private final VerifyService verifyService;
     private final ArchiveService archiveService;
     private final CopyVerifier copies;
+    private final MetaloggerMonitor metaloggers;
     private final HookService hooks;
     private final HeartbeatBuilder heartbeat;
     private volatile List<StreamServer> requestServers = List.of();
@@ -149,6 +155,11 @@ final class Candidate implements LocalNode {
         this.verifyService = new VerifyService(
                 replica, verifier::verify, verifications, Duration.ofHours(config.value(Key.VERIFY_HOURS)), progress);
         this.archiveService = new ArchiveService(replica, host.store(), config);
+        this.metaloggers = new MetaloggerMonitor(
+                cluster.members(),
+                cluster.health(),
+                new InetSocketAddress(virtualIpConfig.address(), config.master().ports().metaloggers()),
+                this::servedPosition);
         this.hooks = new HookService(
                 config.value(Key.HOOKS_PATH),
                 Duration.ofSeconds(config.value(Key.HOOK_TIMEOUT_SECONDS)),
@@ -174,7 +185,7 @@ final class Candidate implements LocalNode {
 
     private void registerProblemSources(ProblemRegistry registry) {
         registry.register(configSync::problems, verifyService::problems, archiveService::problems, hooks::problems);
-        registry.register(this::rejectedPeers);
+        registry.register(this::rejectedPeers, metaloggers);
         registry.registerImmediate(ProblemSource.of(configSync::warning));
         registry.registerSingle(virtualIpMonitor::problem);
         registry.registerSingle(unmanagedMaster::problem);
@@ -228,6 +239,7 @@ final class Candidate implements LocalNode {
         copies.start(cluster.failed());
         takeoverCheck.start(() -> cluster.view().get().leading().isPresent(), cluster.failed());
         Workers.startOptional("charts", Workers.Priority.NORMAL, () -> charts.run(cluster.failed()));
+        Workers.startOptional("metaloggers", Workers.Priority.NORMAL, () -> metaloggers.run(cluster.failed()));
         readiness.start(Optional.of(configSync));
         readiness.watch(clientPaths);
         Workers.startOptional("virtual-ip-monitor", Workers.Priority.INHERITED, this::monitorVirtualIp);
@@ -346,6 +358,20 @@ final class Candidate implements LocalNode {
     @Override
     public Optional<ReplicaReport> report() {
         return Optional.of(replica.report());
+    }
+
+    @Override
+    public Optional<Serving> serving() {
+        return replica.report().serving().map(serving -> serving.withMetaloggers(metaloggers.statuses()));
+    }
+
+    private Optional<Position> servedPosition() {
+        return replica.report().serving().map(_ -> replica.status().position());
+    }
+
+    @Override
+    public Optional<List<KnownMetalogger>> metaloggers() {
+        return Optional.of(metaloggers.known());
     }
 
     @Override

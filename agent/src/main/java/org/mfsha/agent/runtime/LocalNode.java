@@ -19,6 +19,7 @@ import org.mfsha.agent.requests.Requests.ControlLine;
 import org.mfsha.agent.role.ReplicaReport;
 import org.mfsha.agent.serving.connections.MasterSessions;
 import org.mfsha.agent.status.ArchiveStatus;
+import org.mfsha.agent.status.KnownMetalogger;
 import org.mfsha.agent.status.NodeReport.Serving;
 import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.core.election.Coordinator;
@@ -88,7 +89,12 @@ sealed interface LocalNode extends Closeable, FailoverOperation.Replica permits 
 
     /** Returns the leader's part of this node's report. */
     default Optional<Serving> serving() {
-        return report().flatMap(ReplicaReport::serving);
+        return Optional.empty();
+    }
+
+    /** Returns the metaloggers that this node remembers; empty on a witness. */
+    default Optional<List<KnownMetalogger>> metaloggers() {
+        return Optional.empty();
     }
 
     /** Returns how long this node's clients wait for synchronous standbys. */

@@ -19,6 +19,7 @@ import java.util.TreeMap;
  * @param pauseFailure the failure of the node's mfsmaster that is ignored because of a pause
  * @param takeover the latest takeover if the node has performed it, without its lost changes and its recovery
  * @param serving present while the node's mfsmaster serves
+ * @param metaloggers the metaloggers that the node remembers
  */
 public record NodeReport(
         List<Problem> problems,
@@ -27,7 +28,8 @@ public record NodeReport(
         List<Setting> settings,
         Optional<String> pauseFailure,
         Optional<TakeoverRecord> takeover,
-        Optional<Serving> serving) {
+        Optional<Serving> serving,
+        Optional<List<KnownMetalogger>> metaloggers) {
     /** Makes immutable copies of the lists. */
     public NodeReport {
         problems = List.copyOf(problems);
@@ -38,7 +40,7 @@ public record NodeReport(
     /** Returns a report that contains only the given problems. */
     public static NodeReport of(List<Problem> problems) {
         return new NodeReport(
-                problems, Optional.empty(), List.of(), List.of(), Optional.empty(), Optional.empty(), Optional.empty());
+                problems, Optional.empty(), List.of(), List.of(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     /** Returns the problem that a node's report is incomplete or old. */
@@ -89,5 +91,13 @@ public record NodeReport(
      * @param recovery the state of the recovery after that takeover
      * @param fileSystem the chunkservers, mounts and chunks
      */
-    public record Serving(long epoch, RecoveryStatus recovery, FileSystemStatus fileSystem) {}
+    public record Serving(long epoch, RecoveryStatus recovery, FileSystemStatus fileSystem) {
+        /** Returns a copy that also describes the metaloggers. */
+        public Serving withMetaloggers(Optional<List<MetaloggerStatus>> metaloggers) {
+            return new Serving(
+                    epoch,
+                    recovery,
+                    new FileSystemStatus(fileSystem.chunkservers(), fileSystem.mounts(), fileSystem.chunks(), metaloggers));
+        }
+    }
 }

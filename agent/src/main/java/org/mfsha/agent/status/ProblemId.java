@@ -594,6 +594,17 @@ public enum ProblemId {
             Remedy: Check that the hosts are up, that they can reach the virtual IP on the new leader, and that the
             exports admit them.
             """),
+    METALOGGER_STALLED(MINOR, SHARED, Guide.PROBLEM_LIST, """
+            A metalogger that has received changes before has not been up to date for a minute, so its backup grows old.
+            The failover does not depend on it.
+
+            Usual causes: The metalogger, its host or its network is down. Or it was reloaded, which
+            [stalls it](moosefs-defects.md#metaloggers). Or it is downloading the metadata over a slow link.
+
+            Remedy: Check its host and its network, and run `systemctl restart moosefs-metalogger` there. If it is
+            retired, remove its address from `METALOGGERS`. A metalogger that this setting does not name by its own
+            address is forgotten after seven days.
+            """),
     ABSENT_MOUNT_HOLDS_LOCKS(MINOR, SHARED, Guide.MOVE_SERVICE, """
             A mount has been disconnected for several seconds, and holds a `flock` or a POSIX lock. mfsmaster keeps
             these locks for a day (`SESSION_SUSTAIN_TIME`), so a virtual machine or a database that needs them cannot

@@ -102,6 +102,7 @@ final class PauseTrackerTest {
                 List.of(),
                 Optional.of(failure),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
         reports.publish(A.name(), report, 0);
 

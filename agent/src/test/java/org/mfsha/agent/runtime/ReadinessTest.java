@@ -326,6 +326,7 @@ final class ReadinessTest {
                     List.of(new NodeReport.Setting("SYNCHRONOUS", mode)),
                     Optional.empty(),
                     Optional.empty(),
+                    Optional.empty(),
                     Optional.empty());
             PeerStatuses.report(node.cluster.health(), "m1", report);
             assertThat(collector.collect().problems()).map(Problem::id).contains(expected);

@@ -6,7 +6,6 @@ import static org.mfsha.lab.experiment.Topology.Role.LEADER;
 import static org.mfsha.lab.experiment.Topology.Role.STANDBY;
 import static org.mfsha.lab.experiment.Topology.Role.WITNESS;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -14,9 +13,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import org.mfsha.lab.Host;
-import org.mfsha.lab.HostKind;
-import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.system.Await;
@@ -128,19 +124,7 @@ final class PowerFaults {
                 TimeUnit.MILLISECONDS.sleep(intervalMillis); // the delay is part of the fault
                 topology.lab().powerOn(topology.name(role));
             }
-            restartMetaloggers(topology.lab());
         });
-    }
-
-    /**
-     * Does what the guide asks of an operator. Since MooseFS 4.57.7, a metalogger would wait on its dead connection
-     * forever (docs/reference/moosefs-defects.md), and {@link OrphanedLocks} reads its changelog.
-     */
-    private static void restartMetaloggers(Lab lab) throws IOException, InterruptedException {
-        for (Host metalogger : lab.hosts(HostKind.METALOGGER)) {
-            lab.powerOff(metalogger.name());
-            lab.powerOn(metalogger.name());
-        }
     }
 
     private static List<Role> shuffled(SplittableRandom random) {

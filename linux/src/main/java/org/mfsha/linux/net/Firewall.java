@@ -25,6 +25,7 @@ public final class Firewall implements AutoCloseable {
          * the failure before a new leader resets their connections. A plain RST, which is how a tickle resets a stale
          * connection, is allowed, except to the peers passed to {@link #suppressResetsTo}. Those peers are connected to
          * this host, and if its mfsmaster dies, the kernel would respond to their next segment with a plain RST.
+         * The metalogger port is exempt, because a metalogger can wait forever for the end of its connection.
          *
          * <p>The rule also hides the refusal of a connection while this host has the virtual IP and mfsmaster does not
          * listen yet, even from a local mount. The mount's kernel repeats the SYN after one second, whereas a refused
@@ -424,7 +425,7 @@ public final class Firewall implements AutoCloseable {
     private void appendDropRule(StringBuilder text, String flags) {
         text.append("add rule " + name + " outgoing ip saddr ")
                 .append(virtualIp)
-                .append(" tcp sport " + allPorts());
+                .append(" tcp sport { " + ports.chunkservers + ", " + ports.clients + " }");
         text.append(" tcp flags & ").append(flags).append(" drop\n");
     }
 }

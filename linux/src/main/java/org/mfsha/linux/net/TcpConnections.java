@@ -74,6 +74,20 @@ public final class TcpConnections {
 
     private static final int REQUEST_BYTES = 16 + 56;
 
+    /** The offset of a reply's attributes, each of which starts with its length and its type (struct rtattr). */
+    private static final int ATTRIBUTES_OFFSET = 88;
+
+    private static final int ATTRIBUTE_HEADER_BYTES = 4;
+    private static final short INET_DIAG_INFO = 2;
+
+    /** Offsets of tcpi_bytes_acked and tcpi_notsent_bytes in a struct tcp_info, which has both since Linux 4.6. */
+    private static final int ACKNOWLEDGED_OFFSET = 120;
+
+    private static final int UNSENT_OFFSET = 144;
+
+    /** The most connections that {@link #deliveries} returns. */
+    private static final int MAX_DELIVERIES = 1024;
+
     /** The two endpoints of a connection, as seen from this host. */
     public record Connection(InetSocketAddress local, InetSocketAddress remote) {}
 
@@ -86,7 +100,47 @@ public final class TcpConnections {
      */
     public record Entry(Connection connection, boolean connecting, boolean blocked, int unanswered) {}
 
+    /**
+     * The progress of the data that this host sends on an accepted connection.
+     *
+     * @param writtenBytes the total that the socket's owner has written
+     * @param acknowledgedBytes the part of it that the peer's kernel has acknowledged
+     * @param hasUnsentData whether some of it waits for the peer's window or for the network
+     */
+    public record Delivery(InetSocketAddress peer, long writtenBytes, long acknowledgedBytes, boolean hasUnsentData) {}
+
     private TcpConnections() {}
+
+    /** Returns the progress of the established connections at a local endpoint, for up to 1024 of them. */
+    public static List<Delivery> deliveries(InetSocketAddress local) throws IOException {
+        List<Delivery> found = new ArrayList<>();
+        try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
+            int extensions = 1 << (INET_DIAG_INFO - 1);
+            kernel.dump(dumpRequest(AF_INET, 1 << TCP_ESTABLISHED, local.getPort(), extensions), socket -> {
+                int info = attribute(socket, INET_DIAG_INFO); // Before the byte order changes.
+                long acknowledged = socket.getLong(info + ACKNOWLEDGED_OFFSET);
+                long queued = Integer.toUnsignedLong(socket.getInt(QUEUE_OFFSET + Integer.BYTES));
+                boolean hasUnsent = socket.getInt(info + UNSENT_OFFSET) != 0;
+                if (endpoint(socket, ADDRESS_OFFSET, IPV4_BYTES, PORT_OFFSET).equals(local)
+                        && found.size() < MAX_DELIVERIES) {
+                    found.add(new Delivery(remoteEndpoint(socket), acknowledged + queued, acknowledged, hasUnsent));
+                }
+            });
+        }
+        return found;
+    }
+
+    /** Returns the offset of an attribute's value in a reply. */
+    private static int attribute(ByteBuffer socket, short type) throws IOException {
+        for (int offset = ATTRIBUTES_OFFSET;
+                offset < socket.limit();
+                offset += Math.ceilDiv(socket.getChar(offset), Integer.BYTES) * Integer.BYTES) {
+            if (socket.getShort(offset + Short.BYTES) == type) {
+                return offset + ATTRIBUTE_HEADER_BYTES;
+            }
+        }
+        throw new IOException("the kernel's description of a socket lacks the attribute " + type);
+    }
 
     /**
      * Returns the established connections to any of the local addresses on any of the given ports. Uses sock_diag(7),
@@ -169,15 +223,18 @@ public final class TcpConnections {
 
     private static void dumpStates(Netlink kernel, byte family, int states, int port, Netlink.ReplyHandler handler)
             throws IOException {
-        kernel.dump(
-                Netlink.request(REQUEST_BYTES, SOCK_DIAG_BY_FAMILY, Netlink.REQUEST_DUMP)
-                        .put(family)
-                        .put((byte) IPPROTO_TCP)
-                        .putShort((short) 0)
-                        .putInt(states)
-                        .order(ByteOrder.BIG_ENDIAN)
-                        .putChar((char) port),
-                handler);
+        kernel.dump(dumpRequest(family, states, port, 0), handler);
+    }
+
+    private static ByteBuffer dumpRequest(byte family, int states, int port, int extensions) {
+        return Netlink.request(REQUEST_BYTES, SOCK_DIAG_BY_FAMILY, Netlink.REQUEST_DUMP)
+                .put(family)
+                .put((byte) IPPROTO_TCP)
+                .put((byte) extensions)
+                .put((byte) 0)
+                .putInt(states)
+                .order(ByteOrder.BIG_ENDIAN)
+                .putChar((char) port);
     }
 
     private static InetSocketAddress endpoint(ByteBuffer socket, int addressOffset, int addressBytes, int portOffset)

@@ -8,6 +8,7 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.mfsha.agent.status.ChunkCounts;
 import org.mfsha.agent.status.FileSystemStatus;
+import org.mfsha.agent.status.MetaloggerStatus;
 import org.mfsha.agent.status.UnavailablePeer;
 
 /** Defines the metrics about the file system. Every node exports the leader's values, and none that is unknown. */
@@ -46,7 +47,15 @@ final class FileSystemMetrics {
             gauges(
                     "mfsha_single_copy_chunks",
                     "Chunks that have one copy by design.",
-                    chunks(ChunkCounts::singleCopy)));
+                    chunks(ChunkCounts::singleCopy)),
+            gauges(
+                    "mfsha_metalogger_up",
+                    "1 if a metalogger is connected and keeps up, and 0 if it is absent or stalled.",
+                    metaloggers(host -> Sample.of(host.state() == MetaloggerStatus.State.CONNECTED))),
+            gauges(
+                    "mfsha_metalogger_version",
+                    "Metadata version up to which a metalogger's host has received the changelog.",
+                    metaloggers(host -> Sample.of((double) host.position().version()))));
 
     private FileSystemMetrics() {}
 
@@ -58,6 +67,14 @@ final class FileSystemMetrics {
         return Sample.of((double) server.since().getEpochSecond())
                 .withLabel("host", server.host())
                 .withLabel("endpoint", server.address() + ":" + server.instance());
+    }
+
+    private static Function<Snapshot, List<Sample>> metaloggers(Function<MetaloggerStatus, Sample> value) {
+        return samples(
+                FileSystemStatus::metaloggers,
+                hosts -> hosts.stream()
+                        .map(host -> value.apply(host).withLabel("address", host.address()))
+                        .toList());
     }
 
     private static Function<Snapshot, List<Sample>> chunks(ToLongFunction<ChunkCounts> count) {

@@ -10,10 +10,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.status.ChunkCounts;
 import org.mfsha.agent.status.FileSystemStatus;
+import org.mfsha.agent.status.MetaloggerStatus;
 import org.mfsha.agent.status.PeerCounts;
 import org.mfsha.agent.status.StatusExamples;
 import org.mfsha.agent.status.UnavailablePeer;
 import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.Position;
 
 final class MetricsTest {
     private static String text(String node) {
@@ -118,6 +120,19 @@ final class MetricsTest {
                         "mfsha_recovery_active 0\n",
                         "mfsha_recovery_registration_duration_seconds 26\n",
                         "mfsha_recovery_proxy_failed 1\n");
+    }
+
+    @Test
+    void exportsStateAndVersionOfEachMetalogger() {
+        var stalled = new MetaloggerStatus("10.0.0.7", MetaloggerStatus.State.STALLED, new Position(2, 90), Instant.EPOCH);
+        var fileSystem =
+                new FileSystemStatus(Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(List.of(stalled)));
+
+        assertThat(Metrics.format(Snapshots.withStatus(
+                        StatusExamples.describing(Snapshots.seenBy("w1").status(), fileSystem))))
+                .contains(
+                        "mfsha_metalogger_up{address=\"10.0.0.7\"} 0\n",
+                        "mfsha_metalogger_version{address=\"10.0.0.7\"} 90\n");
     }
 
     @Test
