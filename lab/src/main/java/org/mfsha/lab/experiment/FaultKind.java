@@ -281,6 +281,8 @@ enum FaultKind {
     boolean supportsPlainMooseFs() {
         return switch (this) {
             case MASTER_KILLED,
+                    MASTER_FROZEN_SHORTLY,
+                    LINK_CUT_SHORTLY,
                     HOST_LOST,
                     HOST_REBOOTED,
                     STANDBY_REBOOTED,

@@ -127,7 +127,12 @@ final class Observer implements AutoCloseable {
     private MixedJobs startMixedJobs() throws IOException, InterruptedException, TimeoutException {
         mixedCount++;
         var started = new MixedJobs(
-                lab, mixedMounts, MixedRound.NAME + "." + mixedCount, seed + mixedCount, Duration.ZERO, recorders);
+                lab,
+                mixedMounts,
+                MixedRound.NAME + "." + mixedCount,
+                seed + mixedCount,
+                MixedJobs.SAFE_COMMIT_GAP,
+                recorders);
         started.addGuest(
                 mixedMounts.lastEntry().getValue(),
                 GUEST_PAUSE,

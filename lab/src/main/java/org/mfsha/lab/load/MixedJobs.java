@@ -27,6 +27,13 @@ public final class MixedJobs implements AutoCloseable {
     /** The prefix of the directory of the database. */
     public static final String DATABASE = "database-";
 
+    /**
+     * A gap between transactions with which plain MooseFS loses no row. On a busy machine, a lock can overtake its
+     * cache invalidation by milliseconds without any fault, and the counters measure how often it does. A mount whose
+     * invalidations are blocked is behind by seconds.
+     */
+    public static final Duration SAFE_COMMIT_GAP = Duration.ofMillis(250);
+
     private static final int SHARING_MOUNTS = 2;
 
     /**

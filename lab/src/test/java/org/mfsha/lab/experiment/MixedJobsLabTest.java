@@ -26,12 +26,6 @@ class MixedJobsLabTest {
     /** Longer than the time for which appends wait for an absent mount. */
     private static final Duration MAX_ABSENCE = Duration.ofSeconds(20);
 
-    /**
-     * On a busy machine, a lock can overtake its cache invalidation by milliseconds without any fault. A mount whose
-     * invalidations are blocked is behind by seconds. {@code make wrong-reads} measures both, without a gap.
-     */
-    private static final Duration COMMIT_GAP = Duration.ofMillis(250);
-
     @Tag("guarantee")
     @Test
     void survivingHostsKeepCorrectDataAfterAHostLossAndACrash() throws Exception {
@@ -46,7 +40,8 @@ class MixedJobsLabTest {
         Topology topology = Topology.awaitSteadyState(lab, Cluster.TIMEOUT);
         long seed = ThreadLocalRandom.current().nextLong();
         var survivors = new JobRecorder();
-        try (var round = new MixedRound(lab, topology.leader(), number, seed, COMMIT_GAP, survivors, _ -> {})) {
+        try (var round =
+                new MixedRound(lab, topology.leader(), number, seed, MixedJobs.SAFE_COMMIT_GAP, survivors, _ -> {})) {
             lab.awaitSynchronous(Cluster.TIMEOUT);
             fault.inject().apply(topology);
             lab.awaitLeader(topology.epoch(), Cluster.TIMEOUT);
