@@ -158,7 +158,8 @@ final class Candidate implements LocalNode {
         this.metaloggers = new MetaloggerMonitor(
                 cluster.members(),
                 cluster.health(),
-                new InetSocketAddress(virtualIpConfig.address(), config.master().ports().metaloggers()),
+                new InetSocketAddress(
+                        virtualIpConfig.address(), config.master().ports().metaloggers()),
                 this::servedPosition);
         this.hooks = new HookService(
                 config.value(Key.HOOKS_PATH),

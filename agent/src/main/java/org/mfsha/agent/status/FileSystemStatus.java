@@ -12,7 +12,10 @@ import java.util.Optional;
  * @param metaloggers the hosts with a metalogger; empty shortly after a takeover
  */
 public record FileSystemStatus(
-        Optional<PeerCounts> chunkservers, Optional<PeerCounts> mounts, Optional<ChunkCounts> chunks, Optional<List<MetaloggerStatus>> metaloggers) {
+        Optional<PeerCounts> chunkservers,
+        Optional<PeerCounts> mounts,
+        Optional<ChunkCounts> chunks,
+        Optional<List<MetaloggerStatus>> metaloggers) {
     /** The value if no leader describes the file system. */
     public static final FileSystemStatus UNKNOWN =
             new FileSystemStatus(Optional.empty(), Optional.empty(), Optional.empty());

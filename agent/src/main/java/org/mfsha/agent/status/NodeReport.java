@@ -40,7 +40,14 @@ public record NodeReport(
     /** Returns a report that contains only the given problems. */
     public static NodeReport of(List<Problem> problems) {
         return new NodeReport(
-                problems, Optional.empty(), List.of(), List.of(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+                problems,
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** Returns the problem that a node's report is incomplete or old. */
@@ -97,7 +104,8 @@ public record NodeReport(
             return new Serving(
                     epoch,
                     recovery,
-                    new FileSystemStatus(fileSystem.chunkservers(), fileSystem.mounts(), fileSystem.chunks(), metaloggers));
+                    new FileSystemStatus(
+                            fileSystem.chunkservers(), fileSystem.mounts(), fileSystem.chunks(), metaloggers));
         }
     }
 }

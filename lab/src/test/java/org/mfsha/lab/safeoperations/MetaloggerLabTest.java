@@ -68,7 +68,9 @@ class MetaloggerLabTest extends SharedClusterTests {
                     .replaceFirst("(?s)[^:]*:(\\d+).*", "$1");
             for (String candidate : cluster.candidates()) {
                 Path file = cluster.lab().host(candidate).var("mfsha").resolve("metaloggers");
-                if (port.isBlank() || !Files.exists(file) || !Files.readString(file).contains(port)) {
+                if (port.isBlank()
+                        || !Files.exists(file)
+                        || !Files.readString(file).contains(port)) {
                     return false;
                 }
             }

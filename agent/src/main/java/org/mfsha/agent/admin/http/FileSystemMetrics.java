@@ -44,10 +44,7 @@ final class FileSystemMetrics {
                     "mfsha_endangered_chunks",
                     "Chunks that have one copy, although they should have more by now.",
                     chunks(ChunkCounts::endangered)),
-            gauges(
-                    "mfsha_single_copy_chunks",
-                    "Chunks that have one copy by design.",
-                    chunks(ChunkCounts::singleCopy)),
+            gauges("mfsha_single_copy_chunks", "Chunks that have one copy by design.", chunks(ChunkCounts::singleCopy)),
             gauges(
                     "mfsha_metalogger_up",
                     "1 if a metalogger is connected and keeps up, and 0 if it is absent or stalled.",

@@ -89,7 +89,9 @@ final class MetaloggerTable {
         return stored.size() != hosts.size()
                 || stored.stream().anyMatch(old -> {
                     KnownMetalogger current = hosts.get(old.address());
-                    return current == null || !old.ports().containsAll(current.ports()) || isOld(old, current.updated());
+                    return current == null
+                            || !old.ports().containsAll(current.ports())
+                            || isOld(old, current.updated());
                 });
     }
 

@@ -28,7 +28,7 @@ import org.mfsha.linux.net.TcpConnections.Delivery;
  */
 final class MetaloggerWatch {
     /** Longer than a metalogger needs to return after a takeover: two reconnections, 5 s apart by default. */
-    static final Duration PATIENCE = Duration.ofSeconds(60);
+    static final Duration STALL_TIMEOUT = Duration.ofSeconds(60);
 
     private static final Duration TICKLE_INTERVAL = Duration.ofSeconds(5);
 
@@ -88,7 +88,7 @@ final class MetaloggerWatch {
         }
         tickleDue = now + TICKLE_INTERVAL.toNanos();
         return table.all().stream()
-                .filter(host -> !isConnected(host) || now - startedAt < PATIENCE.toNanos())
+                .filter(host -> !isConnected(host) || now - startedAt < STALL_TIMEOUT.toNanos())
                 .flatMap(host -> host.ports().stream()
                         .map(port -> new InetSocketAddress(Inet4Address.ofLiteral(host.address()), port)))
                 .filter(peer -> !connected.contains(peer))
@@ -121,7 +121,7 @@ final class MetaloggerWatch {
     }
 
     private boolean isOverdue(KnownMetalogger host, long now) {
-        return now - receivedAt.getOrDefault(host.address(), startedAt) >= PATIENCE.toNanos();
+        return now - receivedAt.getOrDefault(host.address(), startedAt) >= STALL_TIMEOUT.toNanos();
     }
 
     private boolean isConnected(KnownMetalogger host) {

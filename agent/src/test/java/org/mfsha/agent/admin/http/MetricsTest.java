@@ -124,9 +124,10 @@ final class MetricsTest {
 
     @Test
     void exportsStateAndVersionOfEachMetalogger() {
-        var stalled = new MetaloggerStatus("10.0.0.7", MetaloggerStatus.State.STALLED, new Position(2, 90), Instant.EPOCH);
-        var fileSystem =
-                new FileSystemStatus(Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(List.of(stalled)));
+        var stalled =
+                new MetaloggerStatus("10.0.0.7", MetaloggerStatus.State.STALLED, new Position(2, 90), Instant.EPOCH);
+        var fileSystem = new FileSystemStatus(
+                Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(List.of(stalled)));
 
         assertThat(Metrics.format(Snapshots.withStatus(
                         StatusExamples.describing(Snapshots.seenBy("w1").status(), fileSystem))))
