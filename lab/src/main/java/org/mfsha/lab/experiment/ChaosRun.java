@@ -34,6 +34,7 @@ import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.AppendCounts;
 import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.OpenDescriptors;
+import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
 /** Executes a fault schedule on a lab that {@link Chaos#prepare} has prepared. Not thread-safe. */
@@ -47,6 +48,8 @@ final class ChaosRun implements AutoCloseable {
     private static final Set<Rule> FINAL_RULES = Set.of(Rule.STEADY_STATE_RETURNS, Rule.CHUNKS_ARE_INTACT);
 
     private static final Duration DESCRIPTOR_INTERVAL = Duration.ofMillis(25);
+
+    private static final Duration METALOGGER_TIMEOUT = Duration.ofMinutes(1);
 
     private static final String VIOLATION_DIRECTORY_PREFIX = "violation-";
 
@@ -180,6 +183,7 @@ final class ChaosRun implements AutoCloseable {
                 roundLosses.addAll(remote.get().stopAndVerify());
             }
             Topology after = awaitSteadyState();
+            Instant steadyAt = Instant.now();
             Observation observation =
                     observer.observe(injected, System.nanoTime(), topology, after.leader(), killed, roundLosses);
             long faultsAtLeader =
@@ -209,6 +213,11 @@ final class ChaosRun implements AutoCloseable {
             }
             descriptors.verify().violations().forEach(detail -> verdict.reject(Rule.IDS_ARE_UNIQUE, detail));
             new SurplusCopies(lab).verifyAndRemove().forEach(detail -> verdict.reject(Rule.COPIES_MATCH_DISKS, detail));
+            for (Host metalogger : lab.hosts(HostKind.METALOGGER)) {
+                if (!Await.lastValue(METALOGGER_TIMEOUT, () -> hasLoggedSince(metalogger, steadyAt), logs -> logs)) {
+                    verdict.reject(Rule.METALOGGER_FOLLOWS, metalogger.name() + " has logged nothing since the fault");
+                }
+            }
             AppendCounts appends = observer.takeAppendCounts();
             verdict.count(Permitted.APPEND_GAPS, appends.holes());
             replayMillis +=
@@ -244,6 +253,11 @@ final class ChaosRun implements AutoCloseable {
         if (Replication.of(lab).isSynchronous()) {
             lab.awaitSynchronous(STEADY_STATE_TIMEOUT);
         }
+    }
+
+    /** A metalogger has no changelog while it downloads the metadata, and a missing file has the time 0. */
+    private static boolean hasLoggedSince(Host metalogger, Instant time) {
+        return metalogger.var("mfs").resolve("changelog_ml.0.mfs").toFile().lastModified() > time.toEpochMilli();
     }
 
     private static boolean cutsAllNodes(Round round) {

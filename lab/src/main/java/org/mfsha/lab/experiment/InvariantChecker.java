@@ -136,7 +136,6 @@ final class InvariantChecker {
         checker.checkAdmittedLosses();
         incidents.forEach(checker::checkIncident);
         new OutageChecker(observation, replayMillis, checker.verdict).check(hasSharedLock);
-        checker.verdict.count(Permitted.METALOGGER_RESTART, observation.permits(Permitted.METALOGGER_RESTART) ? 1 : 0);
         return checker.verdict;
     }
 

@@ -102,10 +102,6 @@ enum Permitted {
             MOOSEFS,
             "mfsmaster exits on the host whose disk the fault has filled",
             fault -> Set.of(FaultKind.DISK_FULL, FaultKind.STANDBY_DISK_FULL).contains(fault.kind())),
-    METALOGGER_RESTART(
-            DEFECT,
-            "the lab restarts the metalogger after a power cut of all nodes, because it would not reconnect",
-            fault -> fault.kind().cutsAllNodes()),
     UNBOUNDED_HISTORY(
             DEFECT,
             "the history and the directory lost grow with the takeovers; only the soak test measures that",

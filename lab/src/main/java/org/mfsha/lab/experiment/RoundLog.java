@@ -15,7 +15,8 @@ import org.mfsha.lab.system.Json;
  * runs may be interrupted, and may share the file.
  */
 record RoundLog(Path file) {
-    private static final List<String> METRICS = List.of("round_ms", "comparisons", "counter_reads");
+    private static final List<String> METRICS =
+            List.of("round_ms", "comparisons", "counter_reads", "rows_committed", "rows_lost");
 
     /** Appends a round, with the settings of its run. */
     void append(Map<String, Object> settings, RoundResult result) throws IOException {

@@ -18,6 +18,7 @@ record Violation(Rule rule, String detail) {
         CHUNKS_ARE_INTACT("damaged chunk"),
         REFUSALS_ARE_RARE("too many requests refused as resent"),
         NO_INCIDENTS("mfsmaster or the recovery proxy failed"),
+        METALOGGER_FOLLOWS("stalled metalogger"),
         SINGLE_MASTER("two masters"),
         MONITOR_SEES_LEADER("the split-brain monitor did not see the leader"),
         OUTAGE_IS_BOUNDED("outage too long"),
