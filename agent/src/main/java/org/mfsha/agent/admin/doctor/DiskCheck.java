@@ -8,16 +8,13 @@ import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 
 /**
- * Checks that the data directory has enough free space for replicas, verification and the archive.
+ * Checks that the data directory has enough free space for replicas and verification. The archive adapts to the rest.
  *
  * @param dataPath the data directory
  * @param freeBytes the usable free space in that directory
  * @param metadataBytes the size of the largest metadata file on this host, or 0 if there is none
- * @param archiveBytes the current size of the archive
- * @param archiveMaxBytes the configured maximum size of the archive
  */
-public record DiskCheck(Path dataPath, long freeBytes, long metadataBytes, long archiveBytes, long archiveMaxBytes)
-        implements Check {
+public record DiskCheck(Path dataPath, long freeBytes, long metadataBytes) implements Check {
     /**
      * The number of metadata copies needed in addition to the current replica: one for its replacement, and the two
      * that a verification downloads and rebuilds.
@@ -36,7 +33,6 @@ public record DiskCheck(Path dataPath, long freeBytes, long metadataBytes, long 
         List<Problem> findings = new ArrayList<>();
         String free = "only " + ByteSize.format(freeBytes) + " of disk space is free in " + dataPath;
         long needed = COPIES * metadataBytes + SPARE_BYTES;
-        long growth = Math.max(0, archiveMaxBytes - archiveBytes);
         if (freeBytes < needed) {
             findings.add(ProblemId.HOST_TOO_SMALL.local(
                     free,
@@ -44,14 +40,6 @@ public record DiskCheck(Path dataPath, long freeBytes, long metadataBytes, long 
                             + " of metadata, rebuilding or verifying a replica temporarily needs "
                             + ByteSize.format(needed),
                     "free up disk space, or move DATA_PATH to a larger disk"));
-        } else if (freeBytes < needed + growth) {
-            findings.add(ProblemId.RESOURCES_LOW.local(
-                    free,
-                    "the archive can still grow by " + ByteSize.format(growth) + " before its oldest files are deleted",
-                    "set ARCHIVE_MAX_SIZE = "
-                            + ByteSize.format(Math.max(64L << 20, freeBytes - needed) / 2)
-                                    .replace(" ", "")
-                            + " or less in mfsha.cfg"));
         }
         return List.copyOf(findings);
     }

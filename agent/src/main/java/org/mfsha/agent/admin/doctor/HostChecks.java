@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -364,11 +363,7 @@ public final class HostChecks {
             metadata = Math.max(metadata, largestMetadataSize(directory));
         }
         return new DiskCheck(
-                dataPath,
-                Files.getFileStore(nearestExistingDirectory(dataPath)).getUsableSpace(),
-                metadata,
-                size(dataPath.resolve("archive")),
-                config.value(Key.ARCHIVE_MAX_SIZE));
+                dataPath, Files.getFileStore(nearestExistingDirectory(dataPath)).getUsableSpace(), metadata);
     }
 
     /** Returns the given directory if it exists, otherwise its nearest existing ancestor. */
@@ -401,19 +396,6 @@ public final class HostChecks {
                     .mapToLong(HostChecks::sizeOf)
                     .max()
                     .orElse(0);
-        }
-    }
-
-    private static long size(Path tree) throws IOException {
-        if (!Files.isDirectory(tree)) {
-            return 0;
-        }
-        try (Stream<Path> files = Files.walk(tree)) {
-            return files.filter(Files::isRegularFile)
-                    .mapToLong(HostChecks::sizeOf)
-                    .sum();
-        } catch (NoSuchFileException _) {
-            return 0; // A file was deleted during the walk; an exact size is not needed.
         }
     }
 

@@ -11,11 +11,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.status.ArchiveStatus;
@@ -43,9 +45,12 @@ public final class ArchiveService implements AutoCloseable {
     /** Several times as long as chunk registration takes in the largest known installations. */
     private static final Duration MAX_PAUSE = Duration.ofMinutes(30);
 
+    private static final Set<ProblemId> LACK_OF_SPACE = Set.of(ProblemId.ARCHIVE_TOO_LARGE, ProblemId.DISK_SPACE_LOW);
+
     private final ArchiveSource source;
     private final Clock clock; // wall clock
     private final LongSupplier nanos; // monotonic clock
+    private final DiskSpace.Gauge disk;
     private final Archive archive;
     private final Quarantine quarantine;
     private final Pruner pruner;
@@ -55,6 +60,7 @@ public final class ArchiveService implements AutoCloseable {
     private Optional<Branch> branch = Optional.empty(); // the cluster's branch, as last known to this node
     private long lastCompleteSeconds; // when the archive last contained every entry, in seconds since 1970
     private Optional<Long> prunedAt = Optional.empty(); // on the monotonic clock
+    private long checkpointBytes; // the size of the replica's checkpoint, as last known to this node
     private List<Problem> prunerProblems = List.of();
     private volatile Config config;
     private volatile List<Problem> problems = List.of();
@@ -80,17 +86,36 @@ public final class ArchiveService implements AutoCloseable {
 
     /** Creates the service, which is idle until {@link #start} is called. */
     public ArchiveService(ArchiveSource source, ReplicaDirStore store, Config config) {
-        this(source, store, config, Clock.systemUTC(), BootClock::nanos);
+        this(source, store, config, Clock.systemUTC(), BootClock::nanos, () -> DiskSpace.of(store.archiveDirectory()));
     }
 
-    ArchiveService(ArchiveSource source, ReplicaDirStore store, Config config, Clock clock, LongSupplier nanos) {
+    ArchiveService(
+            ArchiveSource source,
+            ReplicaDirStore store,
+            Config config,
+            Clock clock,
+            LongSupplier nanos,
+            DiskSpace.Gauge disk) {
         this.source = source;
+        this.disk = disk;
         this.clock = clock;
         this.nanos = nanos;
-        this.archive = new Archive(store.archiveDirectory(), this::awaitRegistration);
+        this.archive = new Archive(store.archiveDirectory(), this::beforeWrite);
         this.quarantine = new Quarantine(store, archive);
         this.pruner = new Pruner(archive, quarantine, clock, nanos);
         this.config = config;
+    }
+
+    /**
+     * Abandons a file that would fill the disk. Files are written below the floor too, because each replaces larger
+     * ones.
+     */
+    private void beforeWrite() throws IOException {
+        awaitRegistration();
+        long usable = disk.measure().usableBytes();
+        if (usable < DiskSpace.MIN_BYTES_TO_WRITE) {
+            throw new IOException("only " + ByteSize.format(usable) + " of disk space is left");
+        }
     }
 
     /**
@@ -143,6 +168,7 @@ public final class ArchiveService implements AutoCloseable {
             Files.deleteIfExists(pinned);
             active = source.activeFiles()
                     .filter(each -> !each.lineage().records().isEmpty());
+            pruneIfDiskIsShort(); // First, because every other step needs space, as does a new replica.
             if (active.isPresent()) {
                 // The checkpoint is fsynced first, because older entries may be deleted only when it is durable. It is
                 // then linked into a directory where mfsmaster's user cannot replace it.
@@ -150,7 +176,7 @@ public final class ArchiveService implements AutoCloseable {
                 problems = maintain(active.get(), MetadataFile.open(pinned), config);
                 Files.delete(pinned);
             } else {
-                prune(config); // Without free disk space, this node might never be able to build a replica.
+                prune(config);
             }
         } catch (IOException | RuntimeException e) {
             if (active.filter(this::wasReplaced).isPresent()) {
@@ -178,6 +204,7 @@ public final class ArchiveService implements AutoCloseable {
 
     private List<Problem> maintain(ActiveFiles active, MetadataFile checkpoint, Config settings) throws IOException {
         branch = Optional.of(new Branch(checkpoint.metadataId(), active.lineage()));
+        checkpointBytes = Files.size(checkpoint.path());
         prune(settings);
         Catalogue catalogue = archive.read();
         // Archive only up to the previous poll's position: newer entries may belong to an epoch that this node has not
@@ -212,17 +239,33 @@ public final class ArchiveService implements AutoCloseable {
                 .toList();
     }
 
-    /**
-     * Prunes the archive if pruning is due. Runs before any step that needs disk space, because such a step may fail.
-     */
+    /** Prunes at once if the free space is below its floor, even if this agent has not had a replica yet. */
+    private void pruneIfDiskIsShort() throws IOException {
+        if (disk.measure().missingBytes(checkpointBytes) == 0) {
+            return;
+        }
+        if (branch.isEmpty()) {
+            Catalogue catalogue = archive.read();
+            if (!catalogue.segments().isEmpty() && catalogue.problems().isEmpty()) {
+                branch =
+                        Optional.of(catalogue.timelineEndingAt(Optional.empty()).branch());
+            }
+        }
+        prunedAt = Optional.empty();
+        prune(config);
+    }
+
+    /** Prunes the archive if pruning is due. */
     private void prune(Config settings) throws IOException {
         long now = nanos.getAsLong();
         if (branch.isPresent()
                 && prunedAt.filter(last -> now - last < PRUNE_INTERVAL_NANOS).isEmpty()) {
             prunedAt = Optional.of(now);
-
             prunerProblems = pruner.prune(
-                    branch.get(), settings.value(Key.ARCHIVE_KEEP_DAYS), settings.value(Key.ARCHIVE_MAX_SIZE));
+                    branch.get(),
+                    settings.value(Key.ARCHIVE_KEEP_DAYS),
+                    settings.value(Key.ARCHIVE_MAX_SIZE),
+                    disk.measure().missingBytes(checkpointBytes));
         }
     }
 
@@ -250,10 +293,28 @@ public final class ArchiveService implements AutoCloseable {
                 checkpoint.first(), archived.firstMissingVersion(replica).orElse(end)));
         Segment newest = archived.checkpoints().getLast();
         if (newest.first() < checkpoint.first()
-                && age(newest.latest()) >= settings.value(Key.ARCHIVE_CHECKPOINT_HOURS) * 3600) {
+                && (age(newest.latest()) >= settings.value(Key.ARCHIVE_CHECKPOINT_HOURS) * 3600
+                        || wouldFreeSpace(checkpoint, archived))) {
             archive.add(checkpoint, archived.branch());
             LOG.log(Level.INFO, "archived the checkpoint at version {0}", Long.toString(checkpoint.first()));
         }
+    }
+
+    /**
+     * Returns whether the archive cannot shrink enough, because it needs entries that are larger than a checkpoint,
+     * and that the given one would replace.
+     */
+    private boolean wouldFreeSpace(Segment checkpoint, Timeline archived) throws IOException {
+        if (prunerProblems.stream().map(Problem::id).noneMatch(LACK_OF_SPACE::contains)) {
+            return false;
+        }
+        long entryBytes = 0;
+        for (Segment segment : archived.segmentsFromNewestCheckpoint()) {
+            if (!segment.isCheckpoint() && segment.next() <= checkpoint.first()) {
+                entryBytes += Files.size(segment.file());
+            }
+        }
+        return entryBytes > Files.size(archived.checkpoints().getLast().file());
     }
 
     /** Returns the absolute age in seconds, so that setting the clock back cannot postpone archiving for years. */

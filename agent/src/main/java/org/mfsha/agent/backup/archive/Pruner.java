@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.workers.Failures;
@@ -48,12 +49,13 @@ final class Pruner {
     }
 
     /**
-     * Deletes files that have expired or exceed the size limit.
+     * Deletes files that have expired or exceed the size limit, or whose space the disk needs.
      *
      * @param branch the cluster's current branch
+     * @param missingBytes the amount by which the disk's free space is below its floor
      * @return the problems that need the operator's attention
      */
-    List<Problem> prune(Branch branch, long keepDays, long maxBytes) throws IOException {
+    List<Problem> prune(Branch branch, long keepDays, long maxBytes, long missingBytes) throws IOException {
         archive.removeEmpty();
         Timeline timeline = archive.read().timelineOf(branch);
         List<Retention.Item> items = quarantine.retainedItems();
@@ -65,11 +67,14 @@ final class Pruner {
                     timeline.branch().endIn(segment) < segment.next(),
                     Optional.of(segment)));
         }
-        Retention.RetentionDecision decision = Retention.decide(items, timeline, maxBytes, cutoff(items, keepDays));
+        long fittingBytes = items.stream().mapToLong(Retention.Item::bytes).sum() - missingBytes;
+        Retention.RetentionDecision decision =
+                Retention.decide(items, timeline, Math.min(maxBytes, fittingBytes), cutoff(items, keepDays));
         if (!decision.paths().isEmpty() && isIntact(timeline.segmentsFromNewestCheckpoint())) {
+            String cause = missingBytes > 0 ? "a shortage of disk space" : "the age or size limit";
             archive.runIfNoReaders(() -> {
                 for (Path path : decision.paths()) {
-                    LOG.log(Level.INFO, "deleting {0} from the archive because of the age or size limit", path);
+                    LOG.log(Level.INFO, "deleting {0} from the archive because of {1}", path, cause);
                     archive.remove(path);
                 }
             });
@@ -82,6 +87,13 @@ final class Pruner {
                     "nothing more can be deleted, because only the newest restorable metadata and lost changes"
                             + " newer than ARCHIVE_KEEP_DAYS remain",
                     "increase ARCHIVE_MAX_SIZE"));
+        }
+        if (decision.remainingBytes() > fittingBytes) {
+            problems.add(ProblemId.DISK_SPACE_LOW.local(
+                    "the disk of " + archive.root() + " needs "
+                            + ByteSize.format(decision.remainingBytes() - fittingBytes) + " more free space",
+                    "the archive keeps only the newest restorable metadata and lost changes",
+                    "free some space, or move DATA_PATH to a larger disk"));
         }
         for (Path quarantined : Archive.list(archive.root())) {
             if (quarantined.toString().endsWith(CORRUPT_LABEL)) {

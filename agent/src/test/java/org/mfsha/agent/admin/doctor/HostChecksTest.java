@@ -121,17 +121,14 @@ final class HostChecksTest {
 
     @Nested
     final class DiskAndMemory {
-        private DiskCheck disk(long free, long metadata, long archive) {
-            return new DiskCheck(Path.of("/var/lib/mfsha"), free, metadata, archive, 20 * GIB);
+        private DiskCheck disk(long free, long metadata) {
+            return new DiskCheck(Path.of("/var/lib/mfsha"), free, metadata);
         }
 
         @Test
-        void requiresDiskSpaceForThreeCopiesOfMetadataPlusArchive() {
-            assertThat(disk(30 * GIB, 2 * GIB, 0).findings()).isEmpty();
-            assertThat(onlyFinding(disk(20 * GIB, 2 * GIB, 0)).severity()).isEqualTo(Severity.WARNING);
-            assertThat(onlyFinding(disk(20 * GIB, 2 * GIB, 0)).remedy()).contains("ARCHIVE_MAX_SIZE = 6.9GiB");
-            assertThat(disk(20 * GIB, 2 * GIB, 10 * GIB).findings()).isEmpty();
-            assertThat(onlyFinding(disk(5 * GIB, 2 * GIB, 20 * GIB)).severity()).isEqualTo(Severity.CRITICAL);
+        void requiresDiskSpaceForThreeCopiesOfMetadata() {
+            assertThat(disk(7 * GIB, 2 * GIB).findings()).isEmpty();
+            assertThat(onlyFinding(disk(5 * GIB, 2 * GIB)).severity()).isEqualTo(Severity.CRITICAL);
         }
 
         @Test

@@ -36,6 +36,7 @@ import org.mfsha.moosefs.files.ChangelogFile;
  */
 class ArchiveServiceTest {
     private static final Lineage FIRST_EPOCH = ArchiveFixtures.lineage(1);
+    private static final long DISK_BYTES = 10L << 30;
 
     @TempDir
     private Path root;
@@ -48,6 +49,7 @@ class ArchiveServiceTest {
     private Path replicaDir;
     private final List<ChangelogFile> changelogs = new ArrayList<>();
     private Lineage lineage = FIRST_EPOCH;
+    private long usableBytes = DISK_BYTES;
     private boolean hasReplica = true;
     private Supplier<Optional<Duration>> registrationDuration = Optional::empty;
 
@@ -56,6 +58,10 @@ class ArchiveServiceTest {
         store = new ReplicaDirStore(root, TestOwnership.of(root));
         archive = new Archive(store.archiveDirectory());
         switchToNewReplica(10, 20);
+        service = newService();
+    }
+
+    private ArchiveService newService() throws IOException {
         var source = new ArchiveService.ArchiveSource() {
             @Override
             public Optional<ActiveFiles> activeFiles() {
@@ -73,7 +79,8 @@ class ArchiveServiceTest {
             }
         };
         Config config = TestConfig.ofCandidate("m1", "10.0.0.1").build();
-        service = new ArchiveService(source, store, config, clock, clock::elapsedNanos);
+        return new ArchiveService(
+                source, store, config, clock, clock::elapsedNanos, () -> new DiskSpace(usableBytes, DISK_BYTES));
     }
 
     @AfterEach
@@ -101,6 +108,50 @@ class ArchiveServiceTest {
         poll(1);
         assertThat(service.problems()).isEmpty();
         assertThat(service.status().orElseThrow()).matches(status -> status.files() == 2 && status.bytes() > 0);
+    }
+
+    @Test
+    void writesNothingOnNearlyFullDisk() throws IOException {
+        usableBytes = DiskSpace.MIN_BYTES_TO_WRITE - 1;
+        poll(2);
+        assertThat(archived()).isEmpty();
+        assertThat(service.problems()).singleElement().asString().contains("of disk space is left");
+
+        usableBytes = DISK_BYTES;
+        poll(1);
+        assertThat(archived()).containsExactly("checkpoint 10", "entries 10-20");
+    }
+
+    @Test
+    void replacesEntriesWithEarlyCheckpointOnlyBelowFloorOfFreeSpace() throws IOException {
+        append(5_000);
+        poll(2);
+        saveCheckpoint(5_000);
+        usableBytes = DISK_BYTES / 9;
+        poll(2);
+        assertThat(archived()).containsExactly("checkpoint 10", "entries 10-5000");
+
+        usableBytes = DISK_BYTES / 11;
+        poll(2);
+
+        assertThat(archived()).containsExactly("checkpoint 5000");
+    }
+
+    @Test
+    void agentThatStartsOnFullDiskWithoutReplicaFreesSpace() throws IOException {
+        poll(2);
+        saveCheckpoint(20);
+        clock.advance(Duration.ofDays(2));
+        poll(1);
+        assertThat(archived()).hasSize(3);
+        service.close();
+        hasReplica = false;
+        usableBytes = 0;
+
+        service = newService();
+        poll(1);
+
+        assertThat(archived()).containsExactly("checkpoint 20");
     }
 
     @Test

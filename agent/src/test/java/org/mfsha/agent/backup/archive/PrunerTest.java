@@ -52,7 +52,7 @@ class PrunerTest {
 
     @Test
     void deletesOldestFilesOverSizeLimitButKeepsNewestSetAndReportsExcess() throws IOException {
-        List<Problem> problems = pruner().prune(BRANCH, KEEP_DAYS, SMALL);
+        List<Problem> problems = pruner().prune(BRANCH, KEEP_DAYS, SMALL, 0);
 
         assertThat(isRestorable(99)).isFalse();
         assertThat(isRestorable(100)).isTrue();
@@ -63,13 +63,25 @@ class PrunerTest {
     }
 
     @Test
+    void deletesOnlyAsMuchAsTheDiskLacksAndReportsWhatItCannotFree() throws IOException {
+        assertThat(pruner().prune(BRANCH, KEEP_DAYS, LARGE, 1)).isEmpty();
+        assertThat(archive.read().segments()).hasSize(3);
+
+        List<Problem> problems = pruner().prune(BRANCH, KEEP_DAYS, LARGE, LARGE);
+
+        assertThat(archive.read().segments()).hasSize(2);
+        assertThat(isRestorable(200)).isTrue();
+        assertThat(problems).map(Problem::id).containsExactly(ProblemId.DISK_SPACE_LOW);
+    }
+
+    @Test
     void keepsOlderFilesIfNewestCheckpointIsCorrupt() throws IOException {
         Path last = archive.read().timelineOf(BRANCH).checkpoints().getLast().file();
         byte[] content = Files.readAllBytes(last);
         content[content.length / 2] ^= 4;
         Files.write(last, content);
 
-        List<Problem> problems = pruner().prune(BRANCH, KEEP_DAYS, SMALL);
+        List<Problem> problems = pruner().prune(BRANCH, KEEP_DAYS, SMALL, 0);
 
         assertThat(problems)
                 .last()
@@ -84,10 +96,10 @@ class PrunerTest {
                 .satisfies(item ->
                         assertThat(item.path().resolve(last.getFileName())).hasBinaryContent(content));
 
-        assertThat(pruner().prune(BRANCH, KEEP_DAYS, LARGE))
+        assertThat(pruner().prune(BRANCH, KEEP_DAYS, LARGE, 0))
                 .as("reported until the operator deletes the quarantined file")
                 .containsExactly(problems.getLast());
-        pruner().prune(BRANCH, KEEP_DAYS, SMALL);
+        pruner().prune(BRANCH, KEEP_DAYS, SMALL, 0);
         assertThat(isRestorable(10))
                 .as("the older checkpoint is now the newest intact one")
                 .isTrue();
@@ -96,11 +108,11 @@ class PrunerTest {
     @Test
     void deletesNothingWhileArchiveHasReader() throws IOException {
         try (Closeable _ = archive.lockShared()) {
-            pruner().prune(BRANCH, KEEP_DAYS, SMALL);
+            pruner().prune(BRANCH, KEEP_DAYS, SMALL, 0);
             assertThat(archive.read().segments()).hasSize(4);
         }
 
-        pruner().prune(BRANCH, KEEP_DAYS, SMALL);
+        pruner().prune(BRANCH, KEEP_DAYS, SMALL, 0);
 
         assertThat(archive.read().segments()).hasSize(2);
     }
@@ -109,12 +121,12 @@ class PrunerTest {
     void deletesExpiredQuarantinedFilesAndSegments() throws IOException {
         quarantine.quarantine(Files.writeString(directory.resolve("anything"), "at all"), "orphan", "a test");
         Pruner pruner = pruner();
-        pruner.prune(BRANCH, KEEP_DAYS, LARGE);
+        pruner.prune(BRANCH, KEEP_DAYS, LARGE, 0);
         assertThat(quarantine.retainedItems()).hasSize(1);
         assertThat(archive.read().segments()).hasSize(4);
         clock.advance(Duration.ofDays(40));
 
-        assertThat(pruner.prune(BRANCH, KEEP_DAYS, LARGE)).isEmpty();
+        assertThat(pruner.prune(BRANCH, KEEP_DAYS, LARGE, 0)).isEmpty();
 
         assertThat(quarantine.retainedItems()).isEmpty();
         assertThat(archive.read().segments()).hasSize(2);
@@ -124,10 +136,10 @@ class PrunerTest {
     void briefClockJumpDeletesNothing() throws IOException {
         Pruner pruner = pruner();
         clock.jump(Duration.ofDays(365));
-        pruner.prune(BRANCH, KEEP_DAYS, LARGE);
-        pruner.prune(BRANCH, KEEP_DAYS, LARGE);
+        pruner.prune(BRANCH, KEEP_DAYS, LARGE, 0);
+        pruner.prune(BRANCH, KEEP_DAYS, LARGE, 0);
         clock.jump(Duration.ofDays(-365));
-        pruner.prune(BRANCH, KEEP_DAYS, LARGE);
+        pruner.prune(BRANCH, KEEP_DAYS, LARGE, 0);
 
         assertThat(archive.read().segments()).hasSize(4);
     }
