@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "history",
         description = {
-            "Show the takeovers known to this node, with their warnings and lost "
+            "Show up to 1,000 takeovers known to this node, with their warnings and lost "
                             + "changes, followed by the most recent verifications of this node's replica.",
                     "",
             "Takeover reasons: first-start (the cluster started for the first time); adoption "

@@ -1,6 +1,7 @@
 package org.mfsha.agent.cluster;
 
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.Reader;
@@ -9,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashSet;
@@ -18,16 +20,25 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.status.LostChangeList.Change;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.status.RecordFile;
 import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.takeover.lost.LostChange;
 
 /**
  * Stores the lost changelog entries that were found on this node. Each takeover with losses has one file, with one line
- * of JSON per entry, in version order. Thread-safe.
+ * of JSON per entry, in version order. The directory also keeps what the history no longer has, and what may be
+ * the only record of lost changes. Only the operator deletes such files. Thread-safe.
  */
 public final class LostChangeStore {
+    /** Above this size, the operator is asked to delete files. */
+    private static final long MAX_BYTES = 256L << 20;
+
     private final Path directory;
 
     public LostChangeStore(Path directory) {
@@ -95,6 +106,56 @@ public final class LostChangeStore {
             }
         }
         return changes;
+    }
+
+    /** Returns whether the entries of an epoch are stored. */
+    boolean has(long epoch) {
+        return Files.exists(file(epoch));
+    }
+
+    /** Deletes the entries of an epoch, if there are any. */
+    synchronized void delete(long epoch) throws IOException {
+        Files.deleteIfExists(file(epoch));
+    }
+
+    /** Stores and fsyncs the record of a takeover that the history is about to forget. */
+    synchronized void keep(TakeoverRecord takeover) throws IOException {
+        DurableFile.createDirectories(directory);
+        recordFile(takeover.epoch()).replace(List.of(takeover));
+    }
+
+    /** Returns the record that was passed to {@link #keep}. */
+    synchronized Optional<TakeoverRecord> kept(long epoch) {
+        List<TakeoverRecord> found = new ArrayList<>();
+        var _ = recordFile(epoch).read(found::add);
+        return found.stream().findFirst();
+    }
+
+    /** Keeps the contents of a history file that could not be read completely, and is about to be replaced. */
+    synchronized void keepUnread(Path history) throws IOException {
+        Path copy = DurableFile.createDirectories(directory)
+                .resolve("history-" + Files.getLastModifiedTime(history).toMillis() + ".jsonl");
+        if (Files.notExists(copy)) {
+            DurableFile.fsyncParent(Files.createLink(copy, history));
+        }
+    }
+
+    /** Returns a problem if the directory exceeds its limit. Reads the directory. */
+    Optional<Problem> sizeProblem() {
+        long bytes = Stream.ofNullable(directory.toFile().listFiles())
+                .flatMap(Arrays::stream)
+                .mapToLong(File::length)
+                .sum();
+        return bytes <= MAX_BYTES
+                ? Optional.empty()
+                : Optional.of(ProblemId.LOST_TOO_LARGE.local(
+                        directory + " uses " + ByteSize.format(bytes) + ", which exceeds " + ByteSize.format(MAX_BYTES),
+                        "move or delete the files that you no longer need; mfsha never deletes lost changes"));
+    }
+
+    private RecordFile<TakeoverRecord> recordFile(long epoch) {
+        return new RecordFile<>(
+                directory.resolve(String.format(Locale.ROOT, "takeover-%06d.jsonl", epoch)), TakeoverRecord.class);
     }
 
     private Path file(long epoch) {

@@ -10,8 +10,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.mfsha.agent.status.AppendOutcome;
 import org.mfsha.agent.status.LostChangeList.Change;
@@ -21,14 +24,16 @@ import org.mfsha.agent.status.RecordFile;
 import org.mfsha.agent.status.RecoveryRecord;
 import org.mfsha.agent.status.RevertedChunks;
 import org.mfsha.agent.status.TakeoverRecord;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.takeover.lost.LostChange;
 
 /**
- * Stores all takeovers known to this node. Takeovers by other nodes are learned from their reports. Lost changelog
- * entries are added to the record of the takeover that lost them. Thread-safe.
+ * Stores the latest takeovers known to this node, within the {@link HistoryBounds}. Takeovers by other nodes are
+ * learned from their reports. Lost changelog entries are added to the record of the takeover that lost them, and remain
+ * in the {@link LostChangeStore} when that record is forgotten. Thread-safe.
  */
 public final class TakeoverHistory {
     private static final Logger LOG = System.getLogger(TakeoverHistory.class.getName());
@@ -45,37 +50,155 @@ public final class TakeoverHistory {
      */
     private static final Duration LOSS_REPORT_TIME = Duration.ofDays(7);
 
+    /** The number of takeovers for which the entries that were never confirmed stay listed. */
+    private static final int MAX_HARMLESS_LISTS = 20;
+
+    private static final Duration SIZE_CHECK_INTERVAL = Duration.ofSeconds(10);
+
+    private final Path path;
+    private final Path totalsPath;
     private final RecordFile<TakeoverRecord> file;
     private final LostChangeStore losses;
+
+    /** Held while the history is shortened, which waits for the disk. */
+    private final Object shortening = new Object();
+
+    @GuardedBy("shortening")
+    private boolean hasUnreadPart;
 
     @GuardedBy("this")
     private final TreeMap<Long, TakeoverRecord> byEpoch = new TreeMap<>();
 
-    private TakeoverHistory(RecordFile<TakeoverRecord> file, LostChangeStore losses) throws IOException {
-        this.file = file;
-        this.losses = losses;
-        file.read().forEach(record -> byEpoch.merge(record.epoch(), record, TakeoverHistory::merge));
+    @GuardedBy("this")
+    private TakeoverTotals totals;
+
+    private final AtomicLong sizeCheckDue = new AtomicLong();
+    private volatile Optional<Problem> sizeProblem = Optional.empty();
+
+    private TakeoverHistory(Path dataPath) {
+        this.path = dataPath.resolve("history.jsonl");
+        this.totalsPath = dataPath.resolve("history-totals");
+        this.file = new RecordFile<>(path, TakeoverRecord.class);
+        this.losses = new LostChangeStore(dataPath.resolve("lost"));
+        this.totals = TakeoverTotals.load(totalsPath);
+        this.hasUnreadPart = !file.read(this::load);
     }
 
-    /** Loads the history from {@code DATA_PATH}. Corrupt lines are reported and skipped. */
-    public static TakeoverHistory open(Path dataPath) throws IOException {
-        return new TakeoverHistory(
-                new RecordFile<>(dataPath.resolve("history.jsonl"), TakeoverRecord.class),
-                new LostChangeStore(dataPath.resolve("lost")));
+    private synchronized void load(TakeoverRecord record) {
+        byEpoch.merge(record.epoch(), record, TakeoverHistory::merge);
+    }
+
+    /** Loads the history from {@code DATA_PATH}, and shortens it if necessary. Damage is only logged. */
+    public static TakeoverHistory open(Path dataPath) {
+        var history = new TakeoverHistory(dataPath);
+        history.shortenIfDue();
+        history.limitLosses();
+        return history;
     }
 
     /** Adds a takeover, or merges new information into its existing record. */
     public void add(TakeoverRecord record) {
         Optional<TakeoverRecord> update = mergeInMemory(record);
         if (update.isPresent()) {
-            synchronized (file) { // A separate lock, so that readers do not wait for the disk.
-                var _ = file.append(update.get());
+            append(update.get().epoch());
+            if (isTooLong()) {
+                Workers.startVirtual("shorten-history", this::shortenIfDue);
             }
         }
     }
 
+    private void append(long epoch) {
+        synchronized (file) { // A separate lock, so that readers do not wait for the disk.
+            of(epoch).ifPresent(latest -> {
+                var _ = file.append(latest);
+            });
+        }
+    }
+
+    private boolean isTooLong() {
+        return all().size() >= HistoryBounds.MAX_TAKEOVERS || file.size() >= HistoryBounds.MAX_FILE_BYTES;
+    }
+
+    /** Forgets takeovers if the history has reached a limit. Waits for the disk. A failure is logged. */
+    void shortenIfDue() {
+        synchronized (shortening) {
+            try {
+                if (isTooLong()) {
+                    shorten();
+                }
+            } catch (IOException e) {
+                LOG.log(Level.WARNING, "could not shorten the history in {0}: {1}", path, e.getMessage());
+            }
+        }
+    }
+
+    /** A crash between two steps loses nothing, because the next attempt repeats them with the same result. */
+    @GuardedBy("shortening")
+    private void shorten() throws IOException {
+        if (hasUnreadPart) {
+            losses.keepUnread(path);
+        }
+        List<TakeoverRecord> forgotten = HistoryBounds.toForget(all());
+        for (TakeoverRecord takeover : forgotten) {
+            if (HistoryBounds.hasLostChanges(takeover)) {
+                losses.keep(takeover);
+            } else if (takeover.lostCount() > 0) {
+                losses.delete(takeover.epoch());
+            }
+        }
+        forget(forgotten).save(totalsPath);
+        List<TakeoverRecord> kept = all();
+        file.replace(kept);
+        hasUnreadPart = false;
+        Set<TakeoverRecord> written = Set.copyOf(kept);
+        all().stream() // Records that have changed meanwhile may be only in the replaced file.
+                .filter(takeover -> !written.contains(takeover))
+                .forEach(takeover -> append(takeover.epoch()));
+    }
+
+    /** Removes the records that have not changed since they were selected, and returns the new totals. */
+    private synchronized TakeoverTotals forget(List<TakeoverRecord> takeovers) {
+        long epoch = takeovers.stream().mapToLong(TakeoverRecord::epoch).max().orElse(0);
+        totals = totals.upTo(epoch, byEpoch.values());
+        takeovers.forEach(takeover -> byEpoch.remove(takeover.epoch(), takeover));
+        return totals;
+    }
+
+    /** Deletes the older lists of entries that no client has seen confirmed, and measures what remains. */
+    private void limitLosses() {
+        List<TakeoverRecord> harmless = all().reversed().stream()
+                .filter(takeover -> takeover.lostCount() > 0 && !HistoryBounds.hasLostChanges(takeover))
+                .filter(takeover -> losses.has(takeover.epoch()))
+                .skip(MAX_HARMLESS_LISTS)
+                .toList();
+        try {
+            for (TakeoverRecord takeover : harmless) {
+                losses.delete(takeover.epoch());
+            }
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not delete an old list of discarded entries: {0}", e.getMessage());
+        }
+        sizeProblem = losses.sizeProblem();
+    }
+
+    /** Returns the last measurement. While it is a problem, it is repeated in the background. */
+    private Optional<Problem> sizeProblem() {
+        long now = BootClock.nanos();
+        long due = sizeCheckDue.get();
+        if (sizeProblem.isPresent() && now >= due && sizeCheckDue.compareAndSet(due, Long.MAX_VALUE)) {
+            Workers.startVirtual("measure-lost", () -> {
+                sizeProblem = losses.sizeProblem();
+                sizeCheckDue.set(BootClock.nanos() + SIZE_CHECK_INTERVAL.toNanos());
+            });
+        }
+        return sizeProblem;
+    }
+
     private synchronized Optional<TakeoverRecord> mergeInMemory(TakeoverRecord record) {
         TakeoverRecord known = byEpoch.get(record.epoch());
+        if (known == null && record.epoch() <= totals.epoch() && record.lostCount() == 0) {
+            return Optional.empty(); // A node's last report repeats its takeover, however old that is.
+        }
         TakeoverRecord merged = known == null ? record : merge(known, record);
         if (merged.equals(known)) {
             return Optional.empty();
@@ -150,6 +273,7 @@ public final class TakeoverHistory {
         List<String> descriptions =
                 changes.stream().limit(MAX_LISTED).map(LostChange::format).toList();
         addLost(epoch, descriptions, persistLoss(epoch, changes));
+        limitLosses();
     }
 
     private long persistLoss(long epoch, List<LostChange> changes) {
@@ -157,6 +281,9 @@ public final class TakeoverHistory {
             return losses.add(epoch, changes);
         } catch (IOException e) {
             LOG.log(Level.ERROR, "could not write the list of lost changelog entries", e);
+            return changes.size();
+        } catch (IllegalArgumentException _) { // Its message may contain file names.
+            LOG.log(Level.ERROR, "could not extend the damaged list of lost changelog entries of epoch " + epoch);
             return changes.size();
         }
     }
@@ -177,7 +304,7 @@ public final class TakeoverHistory {
      * @param count the total number of entries lost in that takeover, including those found earlier
      */
     public void addLost(long epoch, List<String> lost, long count) {
-        TakeoverRecord known = of(epoch).orElseGet(() -> placeholder(epoch));
+        TakeoverRecord known = withLossesOf(epoch).orElseGet(() -> placeholder(epoch));
         var all = new ArrayList<>(known.lost());
         lost.stream()
                 .limit(MAX_LISTED)
@@ -189,6 +316,16 @@ public final class TakeoverHistory {
     /** Returns the record of the takeover that started an epoch. */
     public synchronized Optional<TakeoverRecord> of(long epoch) {
         return Optional.ofNullable(byEpoch.get(epoch));
+    }
+
+    /** Like {@link #of}, but also finds a forgotten takeover that has lost changes. May read the disk. */
+    public Optional<TakeoverRecord> withLossesOf(long epoch) {
+        return of(epoch).or(() -> losses.kept(epoch));
+    }
+
+    /** Returns the number of takeovers by their reasons, including the forgotten ones. */
+    public synchronized Map<String, Long> countsByReason() {
+        return totals.upTo(Long.MAX_VALUE, byEpoch.values()).byReason();
     }
 
     private static TakeoverRecord placeholder(long epoch) {
@@ -209,7 +346,7 @@ public final class TakeoverHistory {
                 Optional.empty());
     }
 
-    /** Returns all takeovers, oldest first. */
+    /** Returns the takeovers that are not forgotten, oldest first. */
     public synchronized List<TakeoverRecord> all() {
         return List.copyOf(byEpoch.values());
     }
@@ -261,6 +398,7 @@ public final class TakeoverHistory {
                                 + takeover.epoch(),
                         "run `mfsha history --lost " + takeover.epoch() + "` for details")));
         problems.addAll(recentlyReverted());
+        sizeProblem().ifPresent(problems::add);
         return problems;
     }
 

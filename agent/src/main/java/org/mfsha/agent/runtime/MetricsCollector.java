@@ -46,6 +46,7 @@ final class MetricsCollector {
                 view.ageMillis(),
                 current.leader().map(leader -> remainingLeaseMillis(leader, current)),
                 history.all(),
+                history.countsByReason(),
                 network.health(),
                 node.archiveStatus(),
                 node.verifications().flatMap(VerificationLog::last),

@@ -232,8 +232,8 @@ public enum ProblemId {
             Remedy: Set `LOCK_MEMORY = 1` in `mfsmaster.cfg`, or add memory. Then restart the agent.
             """),
     NOT_SYNCHRONOUS(MINOR, LOCAL, Guide.REPAIR_STANDBY, """
-            `SYNCHRONOUS` is `on`, but no standby is in sync. Replication is asynchronous. If the leader's host fails,
-            the most recent acknowledged changes are lost.
+            `SYNCHRONOUS` is `on`, but no standby is in sync. New changes have no second copy. If the leader's host
+            fails, no node takes over until that host returns, or until you force a failover.
 
             Usual causes: The standby is down, is restarting, or cannot keep up with the leader.
 
@@ -423,10 +423,10 @@ public enum ProblemId {
             Remedy: Start the chunkservers, and check that they can reach the chunkserver port at the virtual IP.
             """),
     LEADER_DISK_FULL(DATA_AT_RISK, SHARED, Guide.DISK_FULL, """
-            The leader's disk is full, or mfsmaster could not write all entries to its changelog. The leader tries to
-            switch over. Until then, changes may be missing from mfsmaster's changelog.
+            The leader's disk is full, or its agent could not copy the entries of the changelog. The leader tries to
+            switch over. When its preallocated space has run out, mfsmaster exits, and clients wait for a takeover.
 
-            Usual causes: The archive, or another program's files, have filled the file system of `DATA_PATH`.
+            Usual causes: Another program's files have filled the file system of `DATA_PATH`.
             """),
     LEADER_LOG_INCOMPLETE(MINOR, SHARED, Guide.DISK_FULL, """
             The leader's agent could not write its own copy of some changelog entries. They exist only in mfsmaster's
@@ -651,9 +651,19 @@ public enum ProblemId {
             """),
     DISK_SPACE_LOW(MINOR, SHARED, Guide.DISK_FULL, """
             Little disk space is left in `DATA_PATH`. On a full disk, a standby cannot replicate, and a leader has to
-            switch over.
+            switch over. The archive has already given up all older files that it may delete.
 
-            Usual causes: `ARCHIVE_MAX_SIZE` is too large for the disk, or the metadata has grown.
+            Usual causes: Another program uses the same disk, or the metadata has grown.
+            """),
+    LOST_TOO_LARGE(MINOR, SHARED, Guide.PROBLEM_LIST, """
+            `DATA_PATH/lost` exceeds 256 MiB. It has the lists of lost changes, which mfsha never deletes, because they
+            may be the only copy.
+
+            Usual causes: Many takeovers were forced, or `SYNCHRONOUS` is `off`. Or the agent has moved a history file
+            there that was too large to read.
+
+            Remedy: Look at each `epoch-N.jsonl` with `mfsha history --lost N`. Move or delete the files that you no
+            longer need.
             """),
     EMERGENCY_METADATA(MINOR, SHARED, Guide.PROBLEM_LIST, """
             mfsmaster could not save its metadata to its data directory and wrote it elsewhere. mfsha does not need the

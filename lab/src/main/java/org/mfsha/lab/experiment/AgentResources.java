@@ -48,15 +48,23 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
         DESCRIPTORS(2),
         /** The files in {@code DATA_PATH}, except for the {@link #GROWING_DIRECTORIES}. */
         FILES(2),
-        /** The rows of the history in the heap, which nothing removes; see {@link Permitted#UNBOUNDED_HISTORY}. */
-        HISTORY_ROWS(Long.MAX_VALUE),
-        /** The files in the directory {@code lost}, to which the same applies. */
-        LOST_FILES(Long.MAX_VALUE);
+        /** The rows of the history in the heap. The agent keeps up to 1,000, and its HTTP snapshot has copies. */
+        HISTORY_ROWS(Long.MAX_VALUE, 2_100),
+        /** The files in the directory {@code lost}. The soak test loses no confirmed change, so 20 lists remain. */
+        LOST_FILES(Long.MAX_VALUE, 20);
 
         private final long tolerance;
 
+        /** The amount that must not be exceeded, however it has grown. */
+        private final long limit;
+
         Kind(long tolerance) {
+            this(tolerance, Long.MAX_VALUE);
+        }
+
+        Kind(long tolerance, long limit) {
             this.tolerance = tolerance;
+            this.limit = limit;
         }
     }
 
@@ -130,18 +138,11 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
         for (Kind kind : Kind.values()) {
             long early = early(series, kind);
             long late = late(series, kind);
-            if (late - early > kind.tolerance) {
+            if (late - early > kind.tolerance || late > kind.limit) {
                 found.add(kind + " has grown from " + early + " to " + late);
             }
         }
         return found;
-    }
-
-    /** Returns by how many rows and files a series has grown that count as {@link Permitted#UNBOUNDED_HISTORY}. */
-    static long unboundedGrowth(List<AgentResources> series) {
-        return Stream.of(Kind.HISTORY_ROWS, Kind.LOST_FILES)
-                .mapToLong(kind -> late(series, kind) - early(series, kind))
-                .sum();
     }
 
     /** Returns the lowest amount in the second quarter of a series. */

@@ -113,7 +113,8 @@ public final class Soak extends Experiment {
                         jobs.accept(done);
                     }
                 };
-                try (var mixed = new MixedRound(lab, leader, number, random.nextLong(), Duration.ZERO, jobs, guest)) {
+                try (var mixed = new MixedRound(
+                        lab, leader, number, random.nextLong(), MixedJobs.SAFE_COMMIT_GAP, jobs, guest)) {
                     clients.awaitWork(WORK, TIMEOUT);
                     causeTakeover(lab, fault(event, random));
                     clients.awaitWork(WORK, TIMEOUT);
@@ -208,12 +209,7 @@ public final class Soak extends Experiment {
             }
             AgentResources.growth(series).forEach(growth -> grown.add(node + ": " + growth));
         });
-        long unbounded = resources.values().stream()
-                .mapToLong(AgentResources::unboundedGrowth)
-                .sum();
-        Map<Permitted, Long> permitted = new Summary(Map.of(), results, List.of()).permitted();
-        permitted.put(Permitted.UNBOUNDED_HISTORY, unbounded);
-        print("%n%s", Permitted.table(permitted));
+        print("%n%s", Permitted.table(new Summary(Map.of(), results, List.of()).permitted()));
         return grown;
     }
 }

@@ -30,15 +30,18 @@ final class AgentResourcesTest {
     }
 
     @Test
-    void growthOfTheHistoryIsCountedAsAPermittedCase() {
-        List<AgentResources> series = LongStream.range(0, 8)
+    void historyMayGrowOnlyUpToItsLimit() {
+        assertThat(AgentResources.growth(historyGrowingBy(5))).isEmpty();
+        assertThat(AgentResources.growth(historyGrowingBy(500)))
+                .containsExactly("HISTORY_ROWS has grown from 1000 to 3000");
+    }
+
+    private static List<AgentResources> historyGrowingBy(long step) {
+        return LongStream.range(0, 8)
                 .map(index -> AgentResources.historyRows(
-                        "1: %d 64 org.mfsha.agent.status.TakeoverRecord".formatted(5 * index)))
+                        "1: %d 64 org.mfsha.agent.status.TakeoverRecord".formatted(step * index)))
                 .mapToObj(rows -> new AgentResources(1, Map.of(Kind.HISTORY_ROWS, rows)))
                 .toList();
-
-        assertThat(AgentResources.growth(series)).isEmpty();
-        assertThat(AgentResources.unboundedGrowth(series)).isEqualTo(20);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package org.mfsha.agent.admin.http;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.mfsha.agent.status.ArchiveStatus;
@@ -21,6 +22,7 @@ import org.mfsha.agent.transport.TransportHealth;
  * @param leaseMillis the remaining time of the leader's lease, as last reported to this node; empty if there is no
  *     leader
  * @param takeovers the takeovers known to this node, oldest first
+ * @param takeoverCounts the number of takeovers by their reasons, including those that the history has forgotten
  * @param transport the statistics of datagrams between agents since this agent started
  * @param archive the archive statistics; empty on a witness, and until the archive has been scanned
  * @param verification the latest verification of this node's replica, if any
@@ -33,6 +35,7 @@ public record Snapshot(
         long coreIdleMillis,
         Optional<Long> leaseMillis,
         List<TakeoverRecord> takeovers,
+        Map<String, Long> takeoverCounts,
         TransportHealth transport,
         Optional<ArchiveStatus> archive,
         Optional<Verification> verification,

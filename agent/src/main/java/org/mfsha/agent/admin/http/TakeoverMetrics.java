@@ -6,6 +6,7 @@ import static org.mfsha.agent.admin.http.Metric.gauges;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.mfsha.agent.status.TakeoverRecord;
 
@@ -51,10 +52,7 @@ final class TakeoverMetrics {
     private static List<Sample> byReason(Snapshot snapshot) {
         Map<String, Long> counts = new LinkedHashMap<>();
         REASONS.forEach(reason -> counts.put(reason, 0L));
-        snapshot.takeovers().stream()
-                .map(TakeoverRecord::reason)
-                .filter(reason -> !reason.isEmpty())
-                .forEach(reason -> counts.merge(reason, 1L, Long::sum));
+        counts.putAll(new TreeMap<>(snapshot.takeoverCounts()));
         return labelled("reason", counts);
     }
 

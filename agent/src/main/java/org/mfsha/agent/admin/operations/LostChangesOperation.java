@@ -25,7 +25,7 @@ public final class LostChangesOperation implements Operation<Api.LostChanges, Lo
     @Override
     public LostChangeList run(Api.LostChanges request, Caller caller) throws OperationException {
         long epoch = request.epoch();
-        TakeoverRecord takeover = history.of(epoch)
+        TakeoverRecord takeover = history.withLossesOf(epoch)
                 .orElseThrow(() -> new OperationException(self + " has no record of a takeover in epoch " + epoch
                         + "; `mfsha history` lists the known takeovers"));
         if (takeover.lostCount() == 0) {

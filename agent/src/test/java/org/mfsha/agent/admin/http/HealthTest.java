@@ -112,6 +112,7 @@ final class HealthTest {
                 7_200,
                 healthy.leaseMillis(),
                 healthy.takeovers(),
+                healthy.takeoverCounts(),
                 healthy.transport(),
                 healthy.archive(),
                 healthy.verification(),

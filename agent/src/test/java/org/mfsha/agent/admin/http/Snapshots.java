@@ -82,6 +82,7 @@ final class Snapshots {
                 healthy.coreIdleMillis(),
                 healthy.leaseMillis(),
                 healthy.takeovers(),
+                healthy.takeoverCounts(),
                 healthy.transport(),
                 healthy.archive(),
                 healthy.verification(),
@@ -103,6 +104,7 @@ final class Snapshots {
                 healthy.coreIdleMillis(),
                 healthy.leaseMillis(),
                 healthy.takeovers(),
+                healthy.takeoverCounts(),
                 healthy.transport(),
                 healthy.archive(),
                 healthy.verification(),
@@ -143,6 +145,7 @@ final class Snapshots {
                 120,
                 leader.map(_ -> leaseMillis),
                 List.of(TAKEOVER),
+                Map.of(TAKEOVER.reason(), 1L),
                 new TransportHealth(5, 1, 4, Map.of(DropReason.UNKNOWN_SENDER, 2L), List.of(), Optional.empty()),
                 Optional.of(new ArchiveStatus(3, 4_096, AT_MILLIS)),
                 Optional.of(new Verification(

@@ -101,7 +101,13 @@ public final class CommandsPage {
                 .item(
                         "DATA_PATH/archive",
                         "archived metadata checkpoints and all changelog entries, used by `mfsha restore`")
-                .item("DATA_PATH/history.jsonl, lost", "takeover history, and the changes lost in each takeover")
+                .item(
+                        "DATA_PATH/history.jsonl, history-totals",
+                        "up to 1,000 takeovers in at most 4 MiB, and the number of the earlier ones")
+                .item(
+                        "DATA_PATH/lost",
+                        "the changes lost in each takeover, which only the operator deletes; entries that were never "
+                                + "confirmed are kept for 20 takeovers")
                 .item(
                         "DATA_PATH/moosefs-config, moosefs-config-version, settings-version",
                         "the MooseFS configuration of the cluster, the latest configuration "
