@@ -126,11 +126,11 @@ final class Netlink implements AutoCloseable {
                     offset += (length + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT) {
                 length = datagram.getInt(offset);
                 ByteBuffer reply = datagram.slice(offset, length).order(ByteOrder.nativeOrder());
-                if (reply.getShort(TYPE_OFFSET) == DONE) {
-                    return;
-                }
                 if (errno(reply) != 0) {
                     throw LinuxException.of("netlink", errno(reply));
+                }
+                if (reply.getShort(TYPE_OFFSET) == DONE) {
+                    return;
                 }
                 handler.handle(reply);
             }
@@ -149,9 +149,13 @@ final class Netlink implements AutoCloseable {
         return ByteBuffer.wrap(reply).order(ByteOrder.nativeOrder());
     }
 
-    /** Returns the errno(3) value in a reply; 0 if the reply does not report an error. */
+    /**
+     * Returns the errno(3) value in a reply; 0 if the reply does not report an error. A dump that fails after its start
+     * reports that in its last message (af_netlink.c, netlink_dump_done).
+     */
     static int errno(ByteBuffer reply) {
-        return reply.getShort(TYPE_OFFSET) == ERROR ? -reply.getInt(HEADER_BYTES) : 0;
+        short type = reply.getShort(TYPE_OFFSET);
+        return type == ERROR || type == DONE ? Math.max(0, -reply.getInt(HEADER_BYTES)) : 0;
     }
 
     @Override
