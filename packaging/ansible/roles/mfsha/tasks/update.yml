@@ -45,7 +45,7 @@
   block:
     - name: Obtain a restart permit, and switch over if this node is the leader
       ansible.builtin.command:
-        argv: "{{ ['mfsha', 'step-down', '--agent-only'] + (['--allow-outage'] if mfsha_allow_outage else []) }}"
+        argv: "{{ ['mfsha', 'step-down', '--agent-only'] + (['--allow-outage'] if mfsha_allow_outage | bool else []) }}"
       changed_when: true
 
     - name: Restart the agent

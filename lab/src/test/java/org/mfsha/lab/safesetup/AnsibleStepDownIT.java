@@ -21,8 +21,14 @@ final class AnsibleStepDownIT {
     private Path directory;
 
     @ParameterizedTest
-    @CsvSource({"false, step-down --agent-only", "true, step-down --agent-only --allow-outage"})
-    void allowsAnOutageOnlyOnRequest(boolean allowOutage, String expected) throws Exception {
+    @CsvSource({
+        "false, step-down --agent-only",
+        "true, step-down --agent-only --allow-outage",
+        // `-e NAME=VALUE` passes a string.
+        "\"false\", step-down --agent-only",
+        "\"yes\", step-down --agent-only --allow-outage"
+    })
+    void allowsAnOutageOnlyOnRequest(String allowOutage, String expected) throws Exception {
         Path calls = directory.resolve("calls");
         // The step-down fails, so that the role does not go on to restart a service of this host.
         Path program = Files.writeString(directory.resolve("mfsha"), """
