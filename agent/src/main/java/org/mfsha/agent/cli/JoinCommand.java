@@ -1,9 +1,7 @@
 package org.mfsha.agent.cli;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.mfsha.agent.cli.setup.HostSetup;
@@ -13,6 +11,7 @@ import org.mfsha.agent.cli.setup.SetupReport;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.crypto.KeyException;
+import org.mfsha.moosefs.files.BoundedInput;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -58,11 +57,9 @@ final class JoinCommand extends BaseCommand {
     }
 
     private String readToken() throws IOException {
-        if (file.isPresent()) {
-            try (InputStream in = Files.newInputStream(file.get())) {
-                return new String(in.readNBytes(SettingsFile.MAX_MESSAGE_BYTES), StandardCharsets.UTF_8);
-            }
-        }
-        return new String(System.in.readNBytes(SettingsFile.MAX_MESSAGE_BYTES), StandardCharsets.UTF_8);
+        byte[] token = file.isPresent()
+                ? BoundedInput.read(file.get(), SettingsFile.MAX_MESSAGE_BYTES)
+                : BoundedInput.read(System.in, "the join token", SettingsFile.MAX_MESSAGE_BYTES);
+        return new String(token, StandardCharsets.UTF_8);
     }
 }

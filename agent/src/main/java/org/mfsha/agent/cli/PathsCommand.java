@@ -7,10 +7,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.workers.Failures;
+import org.mfsha.moosefs.files.BoundedInput;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -46,12 +48,16 @@ final class PathsCommand extends AgentCommand {
     private void print(Config config) throws IOException {
         if (inodes.isEmpty()) {
             var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-            for (String line = in.readLine(); line != null; line = in.readLine()) {
-                out().println(FileNames.addPaths(line, config));
+            for (Optional<String> line = nextLine(in); line.isPresent(); line = nextLine(in)) {
+                out().println(FileNames.addPaths(line.get(), config));
             }
         }
         for (long inode : inodes) {
             out().println(FileNames.addPaths("inode " + inode, config));
         }
+    }
+
+    private static Optional<String> nextLine(BufferedReader in) throws IOException {
+        return BoundedInput.readLine(in, "the standard input", BoundedInput.MIB);
     }
 }

@@ -7,6 +7,7 @@ import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.moosefs.files.BoundedInput;
 
 /** Prompts the operator for input, one line per question. An empty line or the end of the input selects the default. */
 final class Prompt {
@@ -32,7 +33,7 @@ final class Prompt {
     Optional<String> readValue(String question, Optional<String> defaultValue) throws IOException {
         out.print(question + defaultValue.map(text -> " [" + text + "]").orElse("") + ": ");
         out.flush();
-        return Optional.ofNullable(in.readLine())
+        return BoundedInput.readLine(in, "the standard input", BoundedInput.MIB)
                 .map(String::strip)
                 .filter(answer -> !answer.isEmpty())
                 .or(() -> defaultValue);

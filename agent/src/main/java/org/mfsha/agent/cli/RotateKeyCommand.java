@@ -10,6 +10,7 @@ import org.mfsha.agent.control.Api;
 import org.mfsha.agent.crypto.ClusterKey;
 import org.mfsha.agent.crypto.KeyException;
 import org.mfsha.agent.crypto.KeyFile;
+import org.mfsha.moosefs.files.BoundedInput;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -32,7 +33,8 @@ final class RotateKeyCommand {
         public Integer call() throws CommandException {
             try {
                 Path file = ConfigReader.keyFile(new ConfigReader().readExplicitSettings(agent.configFile()));
-                String text = new String(System.in.readNBytes(KeyFile.MAX_BYTES), StandardCharsets.UTF_8);
+                String text = new String(
+                        BoundedInput.read(System.in, "the supplied key", KeyFile.MAX_BYTES), StandardCharsets.UTF_8);
                 ClusterKey added = KeyFile.addNewKey(file, text);
                 out().println(file + " now contains the key " + added.fingerprint());
             } catch (ConfigException | KeyException | IOException e) {

@@ -5,11 +5,12 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.mfsha.moosefs.files.BoundedInput;
 
 /** Reads the content of {@code mfsha.cfg} in bounded memory. */
 public final class ConfigFile {
     /** A larger file cannot plausibly be an mfsha configuration. The hook client has the same limit. */
-    private static final int MAX_KIB = 256;
+    private static final int MAX_BYTES = 256 * BoundedInput.KIB;
 
     /** The file cannot be a configuration file. The message has the reason, but not the path. */
     static final class UnusableException extends IOException {
@@ -34,16 +35,15 @@ public final class ConfigFile {
 
     static byte[] bytes(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            byte[] bytes = in.readNBytes(MAX_KIB * 1024 + 1);
-            if (bytes.length > MAX_KIB * 1024) {
-                throw new UnusableException("the file is larger than " + MAX_KIB + " KiB");
-            }
+            byte[] bytes = BoundedInput.read(in, "the file", MAX_BYTES);
             for (byte each : bytes) {
                 if (each == 0) {
                     throw new UnusableException("the file contains zero bytes, as UTF-16 does");
                 }
             }
             return bytes;
+        } catch (BoundedInput.TooLargeException e) {
+            throw new UnusableException(e.getMessage());
         }
     }
 }

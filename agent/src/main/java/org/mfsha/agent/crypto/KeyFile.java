@@ -15,6 +15,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import org.mfsha.moosefs.files.BoundedInput;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
 
@@ -162,15 +163,14 @@ public final class KeyFile {
                 throw new KeyException(
                         "group or other users have access to key file " + file + "; run: chmod 600 " + file);
             }
-            if (Files.size(file) > MAX_BYTES) {
-                throw new KeyException(file + " is not a valid key file: it is larger than " + MAX_BYTES + " bytes");
-            }
-            List<String> lines = contentLines(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+            List<String> lines = contentLines(new String(BoundedInput.read(file, MAX_BYTES), StandardCharsets.UTF_8));
             parse(file.toString(), lines);
             return lines;
         } catch (NoSuchFileException e) {
             String remedy = "; create it once with 'mfsha keygen " + file + "' and copy it to every node";
             throw new KeyException("key file " + file + " does not exist" + remedy, e);
+        } catch (BoundedInput.TooLargeException e) {
+            throw new KeyException(e.getMessage() + ", so it is not a valid key file", e);
         } catch (AccessDeniedException e) {
             throw new KeyException("could not read key file " + file + ": permission denied; try running as root", e);
         } catch (IOException e) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
+import org.mfsha.moosefs.files.BoundedInput;
 
 /**
  * Checks that the host's network configuration does not assign the virtual IP at boot. Such an entry is typically left
@@ -50,8 +51,9 @@ record BootAddressCheck(Inet4Address virtualIp, List<Path> files) implements Che
             if (Files.isDirectory(directory)) {
                 try (DirectoryStream<Path> found = Files.newDirectoryStream(directory, Files::isRegularFile)) {
                     for (Path file : found) {
+                        byte[] content = BoundedInput.read(file, HostMounts.MAX_FILE_BYTES);
                         if (addressPattern
-                                .matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
+                                .matcher(new String(content, StandardCharsets.ISO_8859_1))
                                 .find()) {
                             files.add(file);
                         }

@@ -18,12 +18,16 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.mfsha.linux.Processes;
+import org.mfsha.moosefs.files.BoundedInput;
 
 /**
  * Collects the facts for {@link BootMountCheck}. It never accesses a mount, because that would hang while there is no
  * leader: the kernel provides the targets of the links in {@code /proc} from its cache.
  */
 final class HostMounts {
+    /** The maximum size of a configuration file of the host that the doctor examines. */
+    static final int MAX_FILE_BYTES = 16 * BoundedInput.MIB;
+
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Pattern SERVICE =
             Pattern.compile("(?m)^\\d+:(?:name=systemd)?:/system\\.slice/(?:[^/\n]+\\.slice/)*([^/\n]+\\.service)");
@@ -67,7 +71,7 @@ final class HostMounts {
     }
 
     private static String read(Path file) throws IOException {
-        return Files.exists(file) ? new String(Files.readAllBytes(file), UTF_8) : "";
+        return Files.exists(file) ? new String(BoundedInput.read(file, MAX_FILE_BYTES), UTF_8) : "";
     }
 
     /** Returns the permanent system services that have an open file or their working directory under a directory. */
