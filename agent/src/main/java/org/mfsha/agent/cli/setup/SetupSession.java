@@ -8,11 +8,13 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.crypto.KeyException;
 import org.mfsha.agent.status.ProgramVersion;
 import org.mfsha.agent.status.RecordJson;
 import org.mfsha.agent.workers.Failures;
+import org.mfsha.moosefs.files.BoundedInput;
 
 /**
  * Executes the requests of an {@link SshHost} on the other end of its ssh connection.
@@ -23,6 +25,9 @@ import org.mfsha.agent.workers.Failures;
  */
 public final class SetupSession {
     static final String PREFIX = "mfsha-setup:";
+
+    /** Has room for the largest join token in Base64. */
+    private static final int MAX_LINE_CHARS = 16 * BoundedInput.MIB;
 
     private SetupSession() {}
 
@@ -82,12 +87,18 @@ public final class SetupSession {
 
     /** Returns the next message without its prefix, or empty at the end of the input. */
     static Optional<String> next(BufferedReader in) throws IOException {
-        for (String line = in.readLine(); line != null; line = in.readLine()) {
-            if (line.startsWith(PREFIX)) {
-                return Optional.of(line.substring(PREFIX.length()));
+        return next(in, _ -> {});
+    }
+
+    /** Like {@link #next(BufferedReader)}, and passes on the lines before the message, which other programs wrote. */
+    static Optional<String> next(BufferedReader in, Consumer<String> otherLines) throws IOException {
+        while (true) {
+            Optional<String> line = BoundedInput.readLine(in, "the ssh connection", MAX_LINE_CHARS);
+            if (line.isEmpty() || line.get().startsWith(PREFIX)) {
+                return line.map(message -> message.substring(PREFIX.length()));
             }
+            otherLines.accept(line.get());
         }
-        return Optional.empty();
     }
 
     static <R extends Record> R decode(Class<R> type, String message) throws SetupException {

@@ -5,7 +5,9 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -17,6 +19,7 @@ import org.mfsha.agent.status.ProgramVersion;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.Processes;
+import org.mfsha.moosefs.files.Printable;
 
 /**
  * Sets up another host through a {@link SetupSession}. All stages share one ssh connection, so ssh asks only once for a
@@ -33,6 +36,8 @@ final class SshHost implements SetupHost, AutoCloseable {
     private static final int USAGE_ERROR = 2;
     private static final int COMMAND_NOT_FOUND = 127;
     private static final int SSH_FAILED = 255;
+    private static final int MAX_SHOWN_LINES = 3;
+    private static final int MAX_SHOWN_CHARS = 200;
 
     private static final String PASSWORD_REQUEST = "password";
 
@@ -121,10 +126,11 @@ final class SshHost implements SetupHost, AutoCloseable {
     /** Sends the request, if there is one, and returns the next message. A pipe has no timeout of its own. */
     private String exchange(Optional<SetupSession.Request> request) throws SetupException, InterruptedException {
         Process ssh = process.orElseThrow();
+        Deque<String> output = new ArrayDeque<>(); // Read only after the task has ended.
         FutureTask<Optional<String>> reply = new FutureTask<>(() -> {
             var out = new PrintWriter(ssh.outputWriter(StandardCharsets.UTF_8));
             request.ifPresent(message -> SetupSession.send(out, message)); // If that fails, the input ends too.
-            return SetupSession.next(ssh.inputReader(StandardCharsets.UTF_8));
+            return SetupSession.next(ssh.inputReader(StandardCharsets.UTF_8), line -> keepLast(output, line));
         });
         Workers.start("ssh-" + name, reply::run);
         try {
@@ -135,7 +141,7 @@ final class SshHost implements SetupHost, AutoCloseable {
                         request.isPresent()
                                 ? "the ssh connection has ended with status " + status
                                         + ": check the host and the network"
-                                : explain(status));
+                                : explain(status, output));
             }
             return message.get();
         } catch (ExecutionException e) {
@@ -145,7 +151,21 @@ final class SshHost implements SetupHost, AutoCloseable {
         }
     }
 
-    private String explain(int exitStatus) {
+    private static void keepLast(Deque<String> output, String line) {
+        if (!line.isBlank()) {
+            output.addLast(Printable.of(line.substring(0, Math.min(line.length(), MAX_SHOWN_CHARS))));
+        }
+        if (output.size() > MAX_SHOWN_LINES) {
+            output.removeFirst();
+        }
+    }
+
+    /** Explains why the session has not started. With sudo, the output includes the errors of the shell and of sudo. */
+    private String explain(int exitStatus, Deque<String> output) {
+        if (login.needsSudo() && !output.isEmpty() && exitStatus != USAGE_ERROR && exitStatus != SSH_FAILED) {
+            return "could not run mfsha with sudo (" + String.join("; ", output) + "): make sure that `ssh -t "
+                    + destination + " sudo mfsha --version` works, or name another user with --ssh-user";
+        }
         return switch (exitStatus) {
             case COMMAND_NOT_FOUND -> "mfsha is not installed: install its package on that host";
             case USAGE_ERROR -> "an older mfsha is installed: install version " + ProgramVersion.get();

@@ -64,6 +64,22 @@ final class SshHostTest {
         assertThatThrownBy(() -> check("admin")).hasMessageContaining("sudo needs the password of admin@m2");
     }
 
+    @Test
+    void showsTheRefusalOfSudo() throws IOException {
+        script("sudo", "printf 'admin is not in the sudoers file.\\033\\n' >&2; exit 1\n");
+
+        assertThatThrownBy(() -> check("admin")).hasMessageContaining("admin is not in the sudoers file.?");
+    }
+
+    @Test
+    void showsThatSudoIsMissing() throws IOException {
+        script("ssh", "shift $(($# - 1)); PATH=/nonexistent exec /bin/sh -c \"$1\"\n");
+
+        assertThatThrownBy(() -> check("admin"))
+                .hasMessageFindingMatch("sudo: .*not found")
+                .hasMessageNotContaining("mfsha is not installed");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"admin@m2 w1", "admin@m2.example.org", "admin@10.77.0.12 admin@10.77.0.13"})
     void userInPlaceOfTheNameOfANodeIsRefused(String hosts) {
