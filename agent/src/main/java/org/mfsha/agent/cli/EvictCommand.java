@@ -5,6 +5,7 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ConfigException;
@@ -12,6 +13,7 @@ import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.control.Api;
 import org.mfsha.agent.status.Eviction;
 import org.mfsha.agent.status.RecordJson;
+import org.mfsha.moosefs.files.Printable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -113,16 +115,18 @@ final class EvictCommand extends AgentCommand {
                     + String.join(" or ", result.addresses()) + ". If the mount uses another address of " + host
                     + ", give that address; `mfsha status` lists the absent mounts that hold locks.\n";
         }
-        var text = new StringBuilder();
-        for (Eviction.Mount mount : result.mounts()) {
-            List<String> files = mount.lockedFiles();
-            text.append(host + ":" + mount.mountPoint() + " (session " + mount.session() + "): ")
-                    .append(files.size() == 1 ? "1 locked file" : files.size() + " locked files")
-                    .append(mount.complete() ? "\n" : " among the examined open files\n");
-            files.stream().limit(MAX_SHOWN_FILES).forEach(path -> text.append("  " + path + "\n"));
-            if (files.size() > MAX_SHOWN_FILES) {
-                text.append("  and " + (files.size() - MAX_SHOWN_FILES) + " more, which --json lists\n");
-            }
+        return result.mounts().stream().map(mount -> describe(host, mount)).collect(Collectors.joining());
+    }
+
+    static String describe(String host, Eviction.Mount mount) {
+        List<String> files = mount.lockedFiles();
+        var text = new StringBuilder(
+                        host + ":" + Printable.of(mount.mountPoint()) + " (session " + mount.session() + "): ")
+                .append(files.size() == 1 ? "1 locked file" : files.size() + " locked files")
+                .append(mount.complete() ? "\n" : " among the examined open files\n");
+        files.stream().limit(MAX_SHOWN_FILES).forEach(path -> text.append("  " + Printable.of(path) + "\n"));
+        if (files.size() > MAX_SHOWN_FILES) {
+            text.append("  and " + (files.size() - MAX_SHOWN_FILES) + " more, which --json lists\n");
         }
         return text.toString();
     }

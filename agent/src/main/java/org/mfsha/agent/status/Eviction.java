@@ -21,7 +21,7 @@ public record Eviction(
     }
 
     /**
-     * A mount of that host.
+     * A mount of that host. Its paths are exact, so they can contain control characters.
      *
      * @param session the ID of its session in mfsmaster
      * @param lockedFiles the paths of the files on which it holds a {@code flock} or a POSIX lock, from the root of the

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.mfsha.moosefs.files.Printable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
@@ -12,7 +13,8 @@ import tools.jackson.databind.json.JsonMapper;
 /**
  * Converts records to and from JSON, by the rules of {@link RecordMapping}. Each record component becomes a member of
  * the same name, and an empty {@link java.util.Optional} is omitted. RPC requests and results, HTTP responses and files
- * all use this class, so a new component appears in all of them. Thread-safe.
+ * all use this class, so a new component appears in all of them. The text is safe for a terminal, and keeps every
+ * string exactly. Thread-safe.
  */
 public final class RecordJson {
     private static final JsonMapper MAPPER = RecordMapping.configure(JsonMapper.builder(), RecordMapping.Layout.NAMED)
@@ -29,12 +31,12 @@ public final class RecordJson {
 
     /** Formats a record, a list, a map or a simple value as one line of JSON, without a line terminator. */
     public static String toLine(Object value) {
-        return MAPPER.writeValueAsString(value);
+        return Printable.json(MAPPER.writeValueAsString(value));
     }
 
     /** Formats a value as indented JSON. */
     public static String pretty(Object value) {
-        return MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(value);
+        return Printable.json(MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(value));
     }
 
     /** Converts a record to a modifiable map, as if its JSON had been parsed. The keys are in component order. */

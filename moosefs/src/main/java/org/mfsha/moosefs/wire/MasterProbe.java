@@ -4,11 +4,11 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
+import org.mfsha.moosefs.files.FileName;
 
 /**
  * Queries a master's liveness and state on its client port (9421), without registering a session. Thread-safe.
@@ -222,7 +222,7 @@ public final class MasterProbe implements AutoCloseable {
         Packet reply = exchangeLocked(withNumber(Packet.RESOLVE_PATHS, inode), Packet.RESOLVE_PATHS + 1);
         PayloadReader in = new PayloadReader("path from " + channel.peer(), reply);
         in.skip(8); // inode, size of all paths
-        String path = new String(reply.payload(), 12, in.length(), StandardCharsets.UTF_8);
+        String path = FileName.of(in.bytes(in.length()));
         // Other forms are "./TRASH (name)", "(deleted)", and "/" for the root (filesystem.c, fs_get_paths_data).
         return path.startsWith("./") || path.equals("(deleted)") || path.equals("/") ? path : "/" + path;
     }

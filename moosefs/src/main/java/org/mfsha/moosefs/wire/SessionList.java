@@ -3,7 +3,9 @@ package org.mfsha.moosefs.wire;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import org.mfsha.moosefs.files.FileName;
 import org.mfsha.moosefs.files.Printable;
 
 /**
@@ -24,6 +26,7 @@ public record SessionList(List<Session> sessions, Duration pause) {
     private static final int OPEN_FILES_PER_MILLI = 10;
     private static final int NEVER_EXPIRES = -1;
     private static final int MAX_MOUNT_POINT_BYTES = 80;
+    private static final int MAX_PATH_BYTES = 4096;
 
     /** Copies the list. */
     public SessionList {
@@ -35,8 +38,14 @@ public record SessionList(List<Session> sessions, Duration pause) {
      *
      * @param address the client's dotted IPv4 address
      * @param mountPoint as the client has stated it, but printable and of at most 80 characters
+     * @param exactMountPoint the same as a {@link FileName}, up to the maximum length of a path
      */
-    public record Session(long id, String address, String mountPoint, boolean connected) {}
+    public record Session(long id, String address, String mountPoint, boolean connected, String exactMountPoint) {
+        /** Creates a session whose mount point is short and printable. */
+        public Session(long id, String address, String mountPoint, boolean connected) {
+            this(id, address, mountPoint, connected, mountPoint);
+        }
+    }
 
     static Packet request(MooseVersion master) {
         return new Packet(Packet.SESSION_LIST, new byte[] {isBrief(master) ? BRIEF_MODE : FULL_MODE});
@@ -61,17 +70,22 @@ public record SessionList(List<Session> sessions, Duration pause) {
                 in.skip(1); // connections
             }
             int expiresInSeconds = in.i32();
-            String mountPoint = printable(in.bytes(in.length()));
+            byte[] info = in.bytes(in.length());
             if (full) {
                 in.skip(in.length()); // root directory
                 in.skip(1 + 4 * 4 + 2 + 2 * 4 + counters * 8); // flags, mapped ids, limits, operation counts
             }
             if (expiresInSeconds != 0) {
-                sessions.add(new Session(id, address, mountPoint, expiresInSeconds == NEVER_EXPIRES));
+                sessions.add(new Session(id, address, printable(info), expiresInSeconds == NEVER_EXPIRES, exact(info)));
             }
         }
         long millis = packet.payload().length / BYTES_PER_MILLI + openFiles / OPEN_FILES_PER_MILLI;
         return new SessionList(sessions, Duration.ofMillis(millis));
+    }
+
+    private static String exact(byte[] info) {
+        return FileName.of(Arrays.copyOf(info, Math.min(info.length, MAX_PATH_BYTES)))
+                .replace("\0", "");
     }
 
     /** Replaces backticks too, because they mark the commands that a message recommends. */

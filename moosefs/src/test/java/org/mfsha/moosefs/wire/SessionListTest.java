@@ -45,4 +45,12 @@ final class SessionListTest {
 
         assertThat(list.sessions().getFirst().mountPoint()).startsWith("??rm?x").hasSize(80);
     }
+
+    @Test
+    void keepsTheExactMountPointBesideThePrintableOne() throws IOException {
+        String path = "/mnt/`\t" + "a".repeat(100);
+
+        assertThat(parseFull(1, 0, -1, path + "\0").sessions().getFirst().exactMountPoint())
+                .isEqualTo(path);
+    }
 }

@@ -14,7 +14,6 @@ import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.agent.status.Eviction;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.linux.net.TcpConnections;
-import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.wire.LockedFiles;
 import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.SessionList.Session;
@@ -86,10 +85,10 @@ public final class MasterSessions {
             LockedFiles files = master.lockedFiles(session.id());
             List<String> paths = new ArrayList<>();
             for (long inode : files.inodes()) {
-                paths.add(Printable.of(master.path(inode)));
+                paths.add(master.path(inode));
             }
             return new Eviction.Mount(
-                    session.id(), session.address(), session.mountPoint(), paths, !files.isIncomplete());
+                    session.id(), session.address(), session.exactMountPoint(), paths, !files.isIncomplete());
         }
     }
 

@@ -8,7 +8,7 @@ import java.util.Optional;
  * @param version the metadata version to which the entry applied
  * @param seconds the entry's timestamp in seconds since 1970; 0 if unknown
  * @param operation the operation name, such as {@code CREATE}; empty if it cannot be parsed
- * @param path the affected path, from the root of the file system; empty if unknown
+ * @param path the affected path, from the root of the file system, with every byte of its names; empty if unknown
  * @param target the new path of a MOVE or LINK; empty if unknown
  * @param description a one-line description
  */

@@ -82,8 +82,7 @@ public final class LostChangeDescriber {
 
     private ResolvedPath entryPath(ParsedEntry entry, int parentIndex) throws MetadataException {
         return paths.resolve(
-                entry.number(parentIndex),
-                EscapedName.forDisplay(entry.arguments().get(parentIndex + 1)));
+                entry.number(parentIndex), EscapedName.exact(entry.arguments().get(parentIndex + 1)));
     }
 
     private String description(ParsedEntry entry) throws MetadataException {

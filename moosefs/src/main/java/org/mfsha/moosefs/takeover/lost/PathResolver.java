@@ -13,6 +13,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogReader;
+import org.mfsha.moosefs.files.FileName;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ParsedEntry;
@@ -119,7 +120,7 @@ public final class PathResolver {
         new TolerantReader().read(checkpoint, "EDGE", record -> {
             long parent = record.value("in directory");
             if (parent != 0 && wanted.contains(record.value("inode"))) {
-                found.put(record.value("inode"), new DirEntry(parent, EscapedName.forDisplay(record.content("name"))));
+                found.put(record.value("inode"), new DirEntry(parent, FileName.of(record.content("name"))));
             }
         });
     }
@@ -163,8 +164,7 @@ public final class PathResolver {
 
     private static DirEntry entryOf(ParsedEntry change, int parentIndex) throws MetadataException {
         return new DirEntry(
-                change.number(parentIndex),
-                EscapedName.forDisplay(change.arguments().get(parentIndex + 1)));
+                change.number(parentIndex), EscapedName.exact(change.arguments().get(parentIndex + 1)));
     }
 
     /**

@@ -2,6 +2,7 @@ package org.mfsha.moosefs.takeover.tracking;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import org.mfsha.moosefs.files.FileName;
 import org.mfsha.moosefs.files.Printable;
 
 /** Decodes the escaped file names in changelog entries and formats names for display. */
@@ -14,6 +15,11 @@ public final class EscapedName {
      */
     public static String forDisplay(String escaped) {
         return forDisplay(unescape(escaped));
+    }
+
+    /** Returns a name in a changelog entry as a {@link FileName}. */
+    public static String exact(String escaped) {
+        return FileName.of(unescape(escaped));
     }
 
     /** Returns the original bytes of a name in a changelog entry. */

@@ -65,6 +65,18 @@ class LostChangeDescriberTest {
     }
 
     @Test
+    void pathKeepsEveryByteOfItsNamesAndDescriptionIsPrintable() throws IOException {
+        LostChange change = describe(
+                        List.of("1: 5|CREATE(1,a%0Ab%C2%9B,2,511,18,0,0,0):2"),
+                        List.of("2: 7|MOVE(2,caf%E9,1,%1B%C5%BC):4"))
+                .getFirst();
+
+        assertThat(change.path()).contains("/a\nb\u009b/caf\udce9");
+        assertThat(change.target()).contains("/\u001bż");
+        assertThat(change.description()).isEqualTo("moved \"/a?b?/caf?\" to \"/?ż\", inode 4");
+    }
+
+    @Test
     void swapsPathsOfExchangedDirectories() throws IOException {
         List<LostChange> changes = describe(
                 List.of(
