@@ -18,20 +18,33 @@ class LauncherTest {
     @Test
     @Tag("root")
     void raisesPriorityBeforeJvmStartsOnlyForAgent() throws Exception {
+        installJava("nice");
+
+        assertThat(outputOf("run")).isEqualTo("-19");
+        assertThat(outputOf("status")).isEqualTo("19");
+    }
+
+    /** The JVM encodes file names as its locale does. */
+    @Test
+    void startsJvmWithUtf8EvenInTheLocaleOfCron() throws Exception {
+        installJava("locale charmap");
+
+        assertThat(outputOf("status")).isEqualTo("UTF-8");
+    }
+
+    private void installJava(String command) throws Exception {
         Files.createFile(home.resolve("classpath"));
         Path java = Files.createDirectories(home.resolve("runtime/bin")).resolve("java");
-        Files.writeString(java, "#!/bin/sh\nexec nice\n");
+        Files.writeString(java, "#!/bin/sh\nexec " + command + "\n");
         Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwxr-xr-x"));
-
-        assertThat(niceValueOf("run")).isEqualTo("-19");
-        assertThat(niceValueOf("status")).isEqualTo("19");
     }
 
     /** Starts the launcher at the lowest priority, whatever the priority of the test is. */
-    private String niceValueOf(String command) throws Exception {
+    private String outputOf(String command) throws Exception {
         Path output = home.resolve("output");
         var builder = new ProcessBuilder("nice", "-n", "39", System.getProperty("mfsha.root") + "/bin/mfsha", command);
         builder.environment().put("MFSHA_HOME", home.toString());
+        builder.environment().put("LC_ALL", "C");
         Process process = builder.redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
