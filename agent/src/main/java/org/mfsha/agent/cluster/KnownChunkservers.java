@@ -65,7 +65,9 @@ public final class KnownChunkservers {
     public void configure(Path masterCfg) throws IOException {
         MasterConfigFile file = MasterConfigFile.read(masterCfg);
         remap = AddressRemap.of(file);
-        keepsCopiesApart = !file.value("CHUNKS_UNIQUE_MODE").orElse("0").equals("0");
+        keepsCopiesApart = file.uint32("CHUNKS_UNIQUE_MODE")
+                .filter(mode -> mode == 1 || mode == 2)
+                .isPresent();
     }
 
     /** Returns whether mfsmaster avoids two copies of a chunk on one host (mfsmaster.cfg(5)). */

@@ -16,6 +16,7 @@ import org.mfsha.core.NodeKind;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.files.BoundedInput;
 
 /**
  * Reads and validates {@code mfsha.cfg}. Holds no state other than the {@link Host} that it validates against.
@@ -317,6 +318,9 @@ public final class ConfigReader {
         Path cfg = settings.value(Key.MASTER_CFG);
         try {
             return MasterPorts.of(MasterConfigFile.read(cfg));
+        } catch (BoundedInput.TooLargeException e) {
+            settings.report(Key.MASTER_CFG, e.getMessage(), "check that this file is mfsmaster.cfg");
+            return MasterPorts.DEFAULT;
         } catch (IOException _) {
             return MasterPorts.DEFAULT; // On a candidate, ConfigChecks reports the unreadable file.
         } catch (IllegalArgumentException e) {

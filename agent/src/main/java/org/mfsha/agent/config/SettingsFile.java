@@ -1,7 +1,6 @@
 package org.mfsha.agent.config;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -15,6 +14,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.files.BoundedInput;
 
 /**
  * The MooseFS configuration files that affect how mfsmaster serves clients but are not part of the metadata (exports.c,
@@ -26,11 +26,8 @@ public enum SettingsFile {
     IP_MAP("mfsipmap.cfg", "MULTILAN_IPMAP_FILENAME"),
     MASTER("mfsmaster.cfg", "");
 
-    /** The maximum file size. A larger file cannot plausibly be a configuration file. */
-    private static final int MAX_BYTES = 1024 * 1024;
-
     /** The maximum size of a message with all files, {@linkplain #encode encoded}, and with mfsha's settings. */
-    public static final int MAX_MESSAGE_BYTES = 6 * MAX_BYTES;
+    public static final int MAX_MESSAGE_BYTES = 6 * MasterConfigFile.MAX_BYTES;
 
     /**
      * Matches the host-specific keys of mfsmaster.cfg: paths, addresses, ports, and the settings that mfsmaster reads
@@ -147,11 +144,9 @@ public enum SettingsFile {
      * @return the content, or empty if the file does not exist
      */
     public Optional<String> read(Path masterCfg) throws IOException {
-        try (InputStream in = Files.newInputStream(target(masterCfg), LinkOption.NOFOLLOW_LINKS)) {
-            byte[] content = in.readNBytes(MAX_BYTES + 1);
-            if (content.length > MAX_BYTES) {
-                throw new IOException(path(masterCfg) + " is larger than " + MAX_BYTES / 1024 + " KiB");
-            }
+        try {
+            byte[] content =
+                    BoundedInput.read(target(masterCfg), MasterConfigFile.MAX_BYTES, LinkOption.NOFOLLOW_LINKS);
             return Optional.of(new String(content, StandardCharsets.ISO_8859_1));
         } catch (NoSuchFileException _) {
             return Optional.empty();
@@ -164,12 +159,12 @@ public enum SettingsFile {
      */
     public List<String> significantLines(String text) {
         if (this == MASTER) {
-            return MasterConfigFile.parse(text).values().entrySet().stream()
+            return MasterConfigFile.parseForComparison(text).values().entrySet().stream()
                     .filter(entry -> !isHostSpecific(entry.getKey()))
                     .map(entry -> entry.getKey() + " = " + entry.getValue())
                     .toList();
         }
-        return text.lines()
+        return Stream.of(text.split("\n", -1)) // For mfsmaster, a carriage return does not start a line.
                 .map(line -> line.strip().replaceAll("\\s+", " "))
                 .filter(line -> !line.isEmpty() && !line.startsWith("#"))
                 .toList();

@@ -213,12 +213,13 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
      * (filesystem.c, fsnodes_unlink, 4.57.5).
      */
     public boolean replaysDifferentlyFrom(SharedConfig other) {
-        return !keepsEmptyFilesInTrash().equals(other.keepsEmptyFilesInTrash());
+        return keepsEmptyFilesInTrash() != other.keepsEmptyFilesInTrash();
     }
 
-    private String keepsEmptyFilesInTrash() {
+    private boolean keepsEmptyFilesInTrash() {
         return MasterConfigFile.parse(text(SettingsFile.MASTER))
-                .value("KEEP_EMPTY_FILES_IN_TRASH")
-                .orElse("0");
+                        .uint8("KEEP_EMPTY_FILES_IN_TRASH")
+                        .orElse(0)
+                != 0;
     }
 }

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.storage.Ownership;
+import org.mfsha.moosefs.config.ChangelogSaveMode;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.files.DurableFile;
@@ -248,10 +249,16 @@ public final class ConfigStore {
 
     /** Fails if mfsmaster would ignore a line of the configuration's mfsmaster.cfg, which it may do silently. */
     public void checkSyntax(SharedConfig config) throws IOException {
-        Optional<String> ignored = masterCfg(config).ignoredKey();
+        MasterConfigFile file = masterCfg(config);
+        Optional<MasterConfigFile.IgnoredLine> ignored = file.ignoredLines().findFirst();
         if (ignored.isPresent()) {
-            throw new IOException("mfsmaster.cfg: the line that starts with \"" + ignored.get()
-                    + "\" is not a valid KEY = VALUE setting; correct or delete it");
+            // The numbers of the lines differ from those in the operator's file.
+            throw new IOException("mfsmaster.cfg: the line that starts with \""
+                    + ignored.get().firstWord() + "\" " + ignored.get().defect()
+                    + ", so mfsmaster would ignore it; correct or delete it");
+        }
+        if (ChangelogSaveMode.isInvalid(file)) {
+            throw new IOException("mfsmaster.cfg: CHANGELOG_SAVE_MODE is not 0, 1 or 2; correct or delete it");
         }
     }
 

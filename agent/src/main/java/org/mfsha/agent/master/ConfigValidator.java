@@ -38,7 +38,7 @@ public final class ConfigValidator {
      */
     private static final Pattern WARNING = Pattern.compile(
             "^mfs(exports|topology|\\w*ipmap)[:/]|^bad definition|^config: |^no exports|DANGEROUS|parse error"
-                    + "|^error parsing|^wrong value for");
+                    + "|^error parsing|^wrong value for|^found garbage bits");
 
     /** Matches the invalid text that some warnings quote. It is removed because it may contain a password. */
     private static final Pattern QUOTED_TEXT = Pattern.compile(

@@ -37,7 +37,8 @@ public record ExportAccounts(Map<Account, String> ids) {
 
     /** Matches one option. A name may contain spaces (exports.c, exports_strsep). */
     private static final Pattern MAPPING =
-            Pattern.compile("(?s)(?<key>[ \t]*map(?:root|all)=)(?<user>[^:]*?)(?::(?<group>.*?))?[ \t\r]*");
+            Pattern.compile("(?s)(?<key>[ \t]*map(?:root|all)=)(?<user>[^:]*?)(?::(?<group>.*?))?"
+                    + "(?<![ \t\r])[ \t\r]*+"); // Tries each run of blanks only once.
 
     private static final Pattern ENCODED = Pattern.compile("(?s)account (USER|GROUP) ([0-9]+(?::[0-9]+)?) (.+)");
 

@@ -115,4 +115,16 @@ final class ConfigSyntaxTest {
                 .hasMessageContaining(file + ": the file is larger than 256 KiB");
         assertThatThrownBy(() -> ConfigEditor.update(file, Map.of())).hasMessageContaining("larger than 256 KiB");
     }
+
+    @Test
+    void refusesMfsmasterCfgThatIsLargerThanTheHeapCouldBe() throws Exception {
+        Path master = directory.resolve("mfsmaster.cfg");
+        try (var sparse = new RandomAccessFile(master.toFile(), "rw")) {
+            sparse.setLength(8L << 30);
+        }
+        Path file = write(PLAIN + "MASTER_CFG = " + master + "\n");
+
+        assertThatThrownBy(() -> new ConfigReader().read(file)).hasMessageContaining(master + " is larger than 1 MiB");
+        assertThatThrownBy(() -> SharedConfig.read(master)).hasMessageContaining(master + " is larger than 1 MiB");
+    }
 }

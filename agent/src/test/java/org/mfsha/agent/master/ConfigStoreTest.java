@@ -79,4 +79,13 @@ final class ConfigStoreTest {
 
         assertThat(store.masterCfg(store.current()).text()).isEqualTo(before);
     }
+
+    @Test
+    void onlyALineFeedSeparatesExports() {
+        List<String> lines = SettingsFile.EXPORTS.significantLines("* / rw\n* . rw\n");
+
+        assertThat(SettingsFile.EXPORTS.significantLines("* / rw\r\n* . rw\r\n"))
+                .isEqualTo(lines);
+        assertThat(SettingsFile.EXPORTS.significantLines("* / rw\r* . rw\r")).isNotEqualTo(lines);
+    }
 }

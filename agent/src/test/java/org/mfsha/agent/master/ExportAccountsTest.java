@@ -75,4 +75,12 @@ final class ExportAccountsTest {
     void decodesItsOwnEncoding() {
         assertThat(ExportAccounts.decode(KNOWN.encode())).isEqualTo(KNOWN);
     }
+
+    @Test
+    void readsOptionWithManyBlanks() {
+        String blanks = " ".repeat(200_000);
+
+        assertThat(KNOWN.numericExports(config("* / mapall=web" + blanks))).isEqualTo("* / mapall=11:12");
+        assertThat(KNOWN.warnings(config("* / mapall=web" + blanks + "x"))).hasSize(1);
+    }
 }

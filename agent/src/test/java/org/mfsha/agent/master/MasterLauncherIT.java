@@ -18,7 +18,7 @@ final class MasterLauncherIT {
             Path data = replicaDir.getParent().getParent();
             Path derived = new RunFiles(data.resolve("run")).configuration(replicaDir);
             Files.writeString(
-                    data.resolveSibling("mfsmaster.cfg"), "INODE_REUSE_DELAY = 1.5h10s\n", StandardOpenOption.APPEND);
+                    data.resolveSibling("mfsmaster.cfg"), "INODE_REUSE_DELAY = 1h30m10s\n", StandardOpenOption.APPEND);
 
             host.launcher().allowReplication(replicaDir);
             assertThat(MasterConfigFile.read(derived).value("INODE_REUSE_DELAY"))
@@ -28,7 +28,7 @@ final class MasterLauncherIT {
 
             host.launcher().endOverride(StartupTimer.INODE_REUSE, replicaDir);
             assertThat(MasterConfigFile.read(derived).value("INODE_REUSE_DELAY"))
-                    .contains("1.5h10s");
+                    .contains("1h30m10s");
         }
     }
 

@@ -2,6 +2,8 @@ package org.mfsha.moosefs.config;
 
 import java.net.Inet4Address;
 import java.nio.ByteBuffer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The translation that mfsmaster applies to the address of each chunkserver, so that clients use another network for
@@ -15,18 +17,28 @@ public record AddressRemap(int mask, int source, int destination) {
     /** Leaves all addresses unchanged. */
     public static final AddressRemap NONE = new AddressRemap(0, 0, 0);
 
+    /** Four decimal numbers. Any text can follow after a space (matocsserv_parse_ip). */
+    private static final Pattern NETWORK = Pattern.compile("(?s)([0-9]++(?:\\.[0-9]++){3})(?: .*)?");
+
     /** Reads the settings. Like mfsmaster, it ignores them if one is missing or invalid. */
     public static AddressRemap of(MasterConfigFile file) {
+        int bits = file.uint8("REMAP_BITS").orElse(0);
+        if (bits < 1 || bits > Integer.SIZE) {
+            return NONE;
+        }
+        int mask = -1 << (Integer.SIZE - bits);
         try {
-            int bits = Integer.decode(file.value("REMAP_BITS").orElse("0"));
-            int mask = bits >= 1 && bits <= Integer.SIZE ? -1 << (Integer.SIZE - bits) : 0;
-            return new AddressRemap(
-                    mask,
-                    parse(file.value("REMAP_SOURCE_IP_CLASS").orElse("")) & mask,
-                    parse(file.value("REMAP_DESTINATION_IP_CLASS").orElse("")) & mask);
+            int source = network(file, "REMAP_SOURCE_IP_CLASS");
+            int destination = network(file, "REMAP_DESTINATION_IP_CLASS");
+            return ((source | destination) & ~mask) == 0 ? new AddressRemap(mask, source, destination) : NONE;
         } catch (IllegalArgumentException _) {
             return NONE;
         }
+    }
+
+    private static int network(MasterConfigFile file, String key) {
+        Matcher address = NETWORK.matcher(file.value(key).orElse(""));
+        return parse(address.matches() ? address.group(1) : "");
     }
 
     /** Returns the address with which mfsmaster lists a chunkserver that connects from the given one. */

@@ -1,8 +1,6 @@
 package org.mfsha.moosefs.config;
 
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * The values of mfsmaster's {@code CHANGELOG_SAVE_MODE} setting, which controls how it writes the changelog
@@ -24,19 +22,21 @@ public enum ChangelogSaveMode {
     /** Mode 2: like mode 1, but mfsmaster also syncs each entry to disk before it continues. Slow. */
     SYNCED;
 
-    private static final Pattern LEADING_NUMBER = Pattern.compile("\\s*\\+?0*([0-9]+).*");
-
     /**
      * Returns the mode that a configuration selects. Like mfsmaster, uses mode 0 if the setting is missing or invalid.
      */
     public static ChangelogSaveMode of(MasterConfigFile file) {
-        Matcher number = LEADING_NUMBER.matcher(
-                file.value(MasterConfigFile.CHANGELOG_SAVE_MODE).orElse("0"));
-        return switch (number.matches() ? number.group(1) : "0") {
-            case "1" -> FOREGROUND;
-            case "2" -> SYNCED;
+        return switch (file.uint8(MasterConfigFile.CHANGELOG_SAVE_MODE).orElse(0)) {
+            case 1 -> FOREGROUND;
+            case 2 -> SYNCED;
             default -> BACKGROUND;
         };
+    }
+
+    /** Returns whether the configuration has a value that is not the number of a mode, such as 7 or a word. */
+    public static boolean isInvalid(MasterConfigFile file) {
+        return of(file) == BACKGROUND
+                && !file.value(MasterConfigFile.CHANGELOG_SAVE_MODE).orElse("0").matches("(?s)0( .*)?");
     }
 
     /**

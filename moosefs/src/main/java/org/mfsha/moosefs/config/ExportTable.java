@@ -98,7 +98,7 @@ public final class ExportTable {
     private static String normalize(String directory) {
         return directory.equals(TRASH)
                 ? TRASH
-                : ("/" + directory).replaceFirst("^/+", "/").replaceFirst("/+\\z", "");
+                : ("/" + directory).replaceFirst("^/+", "/").replaceFirst("(?<!/)/++\\z", "");
     }
 
     /** Returns whether any entry applies to an IPv4 address, whatever it mounts. */

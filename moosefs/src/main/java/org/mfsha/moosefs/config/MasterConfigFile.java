@@ -2,9 +2,7 @@ package org.mfsha.moosefs.config;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,13 +12,17 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.mfsha.moosefs.files.BoundedInput;
 
 /**
- * The contents of an {@code mfsmaster.cfg} file. Immutable.
+ * The contents of {@code mfsmaster.cfg}, or of the configuration file of a chunkserver or a metalogger, as that daemon
+ * reads it on this host. Immutable.
  *
- * <p>The file consists of {@code KEY = VALUE} lines. A {@code #} starts a comment at the beginning of a line or after a
- * tab. The last definition of a key applies, and malformed lines are ignored (cfg.c, cfg_reload).
+ * <p>The file consists of {@code KEY = VALUE} lines; see {@link ConfigLine}. The last definition of a key applies.
+ * Callers get numbers from {@link #uint8} and {@link #uint32}, whichever type the daemon uses for the key.
  */
 public final class MasterConfigFile {
     /** Delays chunk replication after mfsmaster starts. Reloaded on SIGHUP (chunks.c, chunk_load_cfg_common). */
@@ -50,59 +52,91 @@ public final class MasterConfigFile {
     /** mfsmaster reads each line into a 1000-byte buffer and treats any excess as a separate line (cfg.c). */
     private static final int MAX_LINE_BYTES = 990;
 
-    private static final Pattern DEFINITION = Pattern.compile(
-            "[ \\t]*([!-<>-~]+)[ \\t]*=[ \\t]*([^\\t\\r]*?) *(?:\\t[ \\t]*(?:#.*)?)?\\r?", Pattern.DOTALL);
+    /** The maximum size of each of MooseFS's configuration files. */
+    public static final int MAX_BYTES = BoundedInput.MIB;
 
-    /** Matches the key that mfsmaster would read from a line, whether or not the rest of the line is valid. */
-    private static final Pattern LEADING_KEY = Pattern.compile("[ \\t]*([!-<>-~]+)");
+    private static final Pattern LINE = Pattern.compile("[^\n]*+\n|[^\n]++");
+    private static final Pattern WORD = Pattern.compile("\\w{1,60}");
 
     private static final String REPLACED_PREFIX = "# replaced by mfsha: ";
 
     /** The longest line that every supported mfsmaster reads in one piece, even after {@link #with} has replaced it. */
     public static final int MAX_LINE_LENGTH = MAX_LINE_BYTES - REPLACED_PREFIX.length();
 
-    private final List<String> lines;
+    /**
+     * A line with text that the daemon ignores, although it is not a comment.
+     *
+     * @param number the number of the line, from 1
+     * @param firstWord may be a secret, if the line has no key
+     * @param defect completes the sentence "line N ...", and quotes nothing
+     */
+    public record IgnoredLine(int number, String firstWord, String defect) {}
 
-    private MasterConfigFile(List<String> lines) {
-        this.lines = List.copyOf(lines);
+    private final List<ConfigLine> lines;
+
+    private MasterConfigFile(Stream<ConfigLine> lines) {
+        this.lines = lines.toList();
     }
 
-    /** Reads and parses a configuration file. */
+    /** Reads and parses a configuration file of up to {@link #MAX_BYTES}. */
     public static MasterConfigFile read(Path file) throws IOException {
-        return parse(Files.readString(file, StandardCharsets.ISO_8859_1));
+        return parse(new String(BoundedInput.read(file, MAX_BYTES), StandardCharsets.ISO_8859_1));
     }
 
-    /** Parses the text of a configuration file. Like mfsmaster, accepts any input. */
+    /** Parses the bytes of a configuration file, given as ISO 8859-1. Like mfsmaster, accepts any input. */
     public static MasterConfigFile parse(String text) {
-        return new MasterConfigFile(text.lines().toList());
+        return parse(text, ConfigLine.HAS_SIGNED_CHARS);
+    }
+
+    /** Like {@link #parse(String)}, but the same on every processor: a value can have bytes above 127. */
+    public static MasterConfigFile parseForComparison(String text) {
+        return parse(text, false);
+    }
+
+    static MasterConfigFile parse(String text, boolean signedChars) {
+        return new MasterConfigFile(LINE.matcher(text)
+                .results()
+                .map(line -> ConfigLine.parse(withoutTerminator(line.group()), signedChars)));
+    }
+
+    private static String withoutTerminator(String line) {
+        return line.substring(0, line.length() - (line.endsWith("\r\n") ? 2 : line.endsWith("\n") ? 1 : 0));
+    }
+
+    private static ConfigLine line(String text) {
+        return ConfigLine.parse(text, ConfigLine.HAS_SIGNED_CHARS);
     }
 
     /** Returns the effective value of a key, or empty if the key is not defined. */
     public Optional<String> value(String key) {
         return lines.reversed().stream()
-                .map(MasterConfigFile::definition)
-                .flatMap(Optional::stream)
-                .filter(matcher -> matcher.group(1).equals(key))
-                .map(matcher -> matcher.group(2))
+                .filter(line -> line.key().equals(key))
+                .flatMap(line -> line.value().stream())
                 .findFirst();
+    }
+
+    /** Returns the number that the daemon reads for a key with cfg_getuint32, or empty if the key is not defined. */
+    public Optional<Long> uint32(String key) {
+        return value(key).map(text -> Integer.toUnsignedLong((int) ConfigNumbers.integer(text)));
+    }
+
+    /** Like {@link #uint32}, for cfg_getuint8. */
+    public Optional<Integer> uint8(String key) {
+        return value(key).map(text -> Byte.toUnsignedInt((byte) ConfigNumbers.integer(text)));
     }
 
     /** Returns the number, from 1, of the line that has the effective value of a key; empty if it is not defined. */
     public OptionalInt lineOf(String key) {
         return IntStream.rangeClosed(1, lines.size())
-                .filter(number -> definition(lines.get(number - 1))
-                        .filter(matcher -> matcher.group(1).equals(key))
-                        .isPresent())
+                .filter(number -> lines.get(number - 1).key().equals(key)
+                        && lines.get(number - 1).value().isPresent())
                 .max();
     }
 
     /** Returns all defined keys with their effective values, sorted by key. */
     public SortedMap<String, String> values() {
         SortedMap<String, String> values = new TreeMap<>();
-        lines.stream()
-                .map(MasterConfigFile::definition)
-                .flatMap(Optional::stream)
-                .forEach(matcher -> values.put(matcher.group(1), matcher.group(2)));
+        lines.forEach(line -> line.value().ifPresent(value -> values.put(line.key(), value)));
         return values;
     }
 
@@ -114,15 +148,11 @@ public final class MasterConfigFile {
      */
     public MasterConfigFile with(Map<String, String> overrides) {
         overrides.forEach(MasterConfigFile::validate);
-        List<String> changed = new ArrayList<>();
-        for (String line : lines) {
-            boolean overridden = definition(line)
-                    .map(matcher -> overrides.containsKey(matcher.group(1)))
-                    .orElse(false);
-            changed.add(overridden ? REPLACED_PREFIX + line : line);
-        }
-        new TreeMap<>(overrides).forEach((key, value) -> changed.add(key + " = " + value));
-        return new MasterConfigFile(changed);
+        return new MasterConfigFile(Stream.concat(
+                lines.stream()
+                        .map(line -> overrides.containsKey(line.key()) ? line(REPLACED_PREFIX + line.text()) : line),
+                new TreeMap<>(overrides)
+                        .entrySet().stream().map(each -> line(each.getKey() + " = " + each.getValue()))));
     }
 
     /**
@@ -131,46 +161,42 @@ public final class MasterConfigFile {
      */
     public MasterConfigFile without(Predicate<String> keys) {
         return new MasterConfigFile(lines.stream()
-                .map(line -> line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH)))
-                .filter(line -> !defines(line, keys))
-                .toList());
+                .map(line -> line.text().length() > MAX_LINE_LENGTH
+                        ? line(line.text().substring(0, MAX_LINE_LENGTH))
+                        : line)
+                .filter(line -> !hasKey(line, keys)));
     }
 
     /** Returns the number, from 1, of the first line that exceeds {@link #MAX_LINE_LENGTH} and is not a comment. */
     public OptionalInt overlongLine() {
         return IntStream.range(0, lines.size())
-                .filter(index -> lines.get(index).length() > MAX_LINE_LENGTH
-                        && !lines.get(index).strip().startsWith("#"))
+                .filter(index -> lines.get(index).text().length() > MAX_LINE_LENGTH
+                        && !lines.get(index).text().strip().startsWith("#"))
                 .map(index -> index + 1)
                 .findFirst();
     }
 
-    /**
-     * Returns the first word of a line that has no effect although it is not a comment: it is malformed, or has an
-     * invalid {@link #CHANGELOG_SAVE_MODE}, which mfsha replaces. The rest of the line may be a secret.
-     */
-    public Optional<String> ignoredKey() {
-        return lines.stream()
-                .filter(line -> !line.isBlank()
-                        && !line.strip().startsWith("#")
-                        && definition(line).isEmpty())
-                .map(line -> line.strip().split("\\W", 2)[0])
-                .findFirst()
-                .or(() -> value(CHANGELOG_SAVE_MODE)
-                        .filter(mode -> !mode.matches("[012](\\s.*)?"))
-                        .map(_ -> CHANGELOG_SAVE_MODE));
+    /** Returns the lines whose text the daemon ignores, which it often does without a warning. */
+    public Stream<IgnoredLine> ignoredLines() {
+        return IntStream.range(0, lines.size()).boxed().flatMap(index -> {
+            ConfigLine line = lines.get(index);
+            return line.defect().stream().map(defect -> new IgnoredLine(index + 1, firstWord(line.text()), defect));
+        });
+    }
+
+    private static String firstWord(String text) {
+        Matcher word = WORD.matcher(text);
+        return word.find() ? word.group() : "";
     }
 
     /** Returns a copy followed by the lines of another file that define the selected keys. */
     public MasterConfigFile plus(MasterConfigFile other, Predicate<String> keys) {
-        List<String> all = new ArrayList<>(lines);
-        other.lines.stream().filter(line -> defines(line, keys)).forEach(all::add);
-        return new MasterConfigFile(all);
+        return new MasterConfigFile(
+                Stream.concat(lines.stream(), other.lines.stream().filter(line -> hasKey(line, keys))));
     }
 
-    private static boolean defines(String line, Predicate<String> keys) {
-        Matcher key = LEADING_KEY.matcher(line);
-        return !line.startsWith("#") && key.lookingAt() && keys.test(key.group(1));
+    private static boolean hasKey(ConfigLine line, Predicate<String> keys) {
+        return !line.key().isEmpty() && keys.test(line.key());
     }
 
     /**
@@ -187,15 +213,7 @@ public final class MasterConfigFile {
 
     /** Returns the text to write to a file. */
     public String text() {
-        return String.join("\n", lines) + "\n";
-    }
-
-    private static Optional<Matcher> definition(String line) {
-        if (line.startsWith("#")) {
-            return Optional.empty();
-        }
-        Matcher matcher = DEFINITION.matcher(line);
-        return matcher.matches() ? Optional.of(matcher) : Optional.empty();
+        return lines.stream().map(ConfigLine::text).collect(Collectors.joining("\n", "", "\n"));
     }
 
     private static void validate(String key, String value) {

@@ -68,7 +68,8 @@ public record MasterUser(String user, String group, Optional<String> home) {
         return of(Path.of("/"), file);
     }
 
+    /** After a #, mfsmaster reads a decimal ID, and ignores the text behind it (main.c, changeugid). */
     private static String stripHashPrefix(String value) {
-        return value.replaceFirst("^#", "");
+        return value.replaceFirst("(?s)^#(?:0*([0-9]+).*)?", "$1");
     }
 }

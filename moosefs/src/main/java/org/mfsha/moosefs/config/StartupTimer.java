@@ -27,6 +27,7 @@ public enum StartupTimer {
     private static final Duration SESSION_GRACE = Duration.ofMinutes(2);
     private static final Duration MAX_SESSION_SUSTAIN_TIME = Duration.ofDays(7);
     private static final long DEFAULT_DAYS_TO_REMOVE = 7;
+    private static final long MAX_DAYS_TO_REMOVE = 365;
     private static final String NEVER_REMOVE = "0";
 
     private final String key;
@@ -56,9 +57,8 @@ public enum StartupTimer {
             case SESSION_EXPIRY -> SESSION_GRACE;
             case CHUNKSERVER_REMOVAL ->
                 Duration.ofDays(configured
-                        .value(key)
-                        .filter(days -> days.matches("0*[1-9][0-9]{0,2}")) // Other values disable the removal.
-                        .map(Long::parseLong)
+                        .uint32(key)
+                        .filter(days -> days >= 1 && days <= MAX_DAYS_TO_REMOVE) // Other values disable the removal.
                         .orElse(DEFAULT_DAYS_TO_REMOVE));
         };
     }

@@ -27,11 +27,25 @@ final class ChangelogSaveModeTest {
                 .isEqualTo(ChangelogSaveMode.BACKGROUND);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"0x2", "002", "258", "-254", "2 # sync"})
+    void readsTheNumberAsMfsmasterDoes(String value) {
+        assertThat(modeOf("CHANGELOG_SAVE_MODE = " + value + "\n")).isEqualTo(ChangelogSaveMode.SYNCED);
+    }
+
     /** changelog.c: "wrong value - using 0 (write in background)". */
     @ParameterizedTest
     @ValueSource(strings = {"3", "10", "-1", "yes", ""})
     void treatsInvalidValueAsBackgroundMode(String value) {
         assertThat(modeOf("CHANGELOG_SAVE_MODE = " + value + "\n")).isEqualTo(ChangelogSaveMode.BACKGROUND);
+        assertThat(ChangelogSaveMode.isInvalid(MasterConfigFile.parse("CHANGELOG_SAVE_MODE = " + value)))
+                .isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "CHANGELOG_SAVE_MODE = 0 # default", "CHANGELOG_SAVE_MODE = 2"})
+    void acceptsEachModeAndTheDefault(String text) {
+        assertThat(ChangelogSaveMode.isInvalid(MasterConfigFile.parse(text))).isFalse();
     }
 
     private static ChangelogSaveMode modeWithForegroundWrites(String text) {

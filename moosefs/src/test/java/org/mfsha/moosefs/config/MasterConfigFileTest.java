@@ -2,9 +2,11 @@ package org.mfsha.moosefs.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.mfsha.moosefs.config.MasterConfigFile.IgnoredLine;
 
 class MasterConfigFileTest {
     private static final String TEXT = """
@@ -90,11 +92,31 @@ class MasterConfigFileTest {
     }
 
     @Test
-    void namesTheFirstWordOfALineWithoutEffect() {
-        assertThat(MasterConfigFile.parse("AUTH_CODE secret").ignoredKey()).contains("AUTH_CODE");
-        assertThat(MasterConfigFile.parse("CHANGELOG_SAVE_MODE = 7").ignoredKey())
-                .contains("CHANGELOG_SAVE_MODE");
-        assertThat(MasterConfigFile.parse(" # note\n\nCHANGELOG_SAVE_MODE = 2").ignoredKey())
-                .isEmpty();
+    void namesTheLinesWithoutEffect() {
+        var file = MasterConfigFile.parse(
+                "\357\273\277# note\r\n # a\n\nAUTH_CODE secret\nA = 1\rB = 2\n# c\rC = 3\nd = 4");
+
+        assertThat(file.ignoredLines())
+                .extracting(IgnoredLine::number, IgnoredLine::firstWord)
+                .containsExactly(tuple(4, "AUTH_CODE"), tuple(5, "A"), tuple(6, "c"), tuple(7, "d"));
+        assertThat(file.values()).isEqualTo(Map.of("A", "1", "d", "4"));
+    }
+
+    @Test
+    void ignoresValueWithBytesAbove127OnlyOnX86() {
+        String text = "DATA_PATH = /d  # donn\303\251es\nPORT = 1  # d\351faut\nCHUNKS_UNIQUE_MODE = 0  # default\n";
+        MasterConfigFile onX86 = MasterConfigFile.parse(text, true);
+
+        assertThat(onX86.values()).containsOnlyKeys("CHUNKS_UNIQUE_MODE");
+        assertThat(onX86.uint32("CHUNKS_UNIQUE_MODE")).contains(0L);
+        assertThat(onX86.ignoredLines()).extracting(IgnoredLine::number).containsExactly(1, 2);
+        assertThat(MasterConfigFile.parse(text, false).value("PORT")).contains("1  # d\351faut");
+    }
+
+    @Test
+    void readsValueWithManyBlanks() {
+        String value = "1" + " ".repeat(200_000) + "x";
+
+        assertThat(MasterConfigFile.parse("A = " + value).value("A")).contains(value);
     }
 }

@@ -23,20 +23,33 @@ import org.mfsha.moosefs.config.MasterConfigFile;
  *     the leader
  * @param skipsFsync whether it is a chunkserver without {@code HDD_FSYNC_BEFORE_CLOSE}, which is off by default
  *     (hddspacemgr.c, 3.0.117 to 4.59.2)
+ * @param ignoredLines the finding about lines that the service ignores
  */
 public record ChunkserverConfigCheck(
         Path cfg,
-        Optional<String> delay,
+        Optional<Long> delay,
         String host,
         Optional<Inet4Address> resolved,
         Optional<Inet4Address> virtualIp,
         boolean hasStableSourceAddress,
-
-        boolean skipsFsync)
+        boolean skipsFsync,
+        Optional<Problem> ignoredLines)
         implements Check {
     private static final String DELAY_KEY = "MASTER_RECONNECTION_DELAY";
     private static final String FSYNC_KEY = "HDD_FSYNC_BEFORE_CLOSE";
-    private static final String DEFAULT_DELAY_SECONDS = "5";
+    private static final long DEFAULT_DELAY_SECONDS = 5;
+
+    /** Creates the check for a file of which the service ignores no line. */
+    public ChunkserverConfigCheck(
+            Path cfg,
+            Optional<Long> delay,
+            String host,
+            Optional<Inet4Address> resolved,
+            Optional<Inet4Address> virtualIp,
+            boolean hasStableSourceAddress,
+            boolean skipsFsync) {
+        this(cfg, delay, host, resolved, virtualIp, hasStableSourceAddress, skipsFsync, Optional.empty());
+    }
 
     /**
      * Creates the check from a parsed configuration file.
@@ -55,12 +68,13 @@ public record ChunkserverConfigCheck(
                                 .isPresent();
         return new ChunkserverConfigCheck(
                 cfg,
-                file.value(DELAY_KEY),
+                file.uint32(DELAY_KEY),
                 host,
                 resolver.resolve(host),
                 virtualIp.map(VirtualIpConfig::address),
                 hasStableSourceAddress,
-                isChunkserver(cfg) && file.value(FSYNC_KEY).orElse("0").equals("0"));
+                isChunkserver(cfg) && file.uint8(FSYNC_KEY).orElse(0) == 0,
+                IgnoredLines.finding(cfg, file));
     }
 
     private static boolean isChunkserver(Path cfg) {
@@ -75,6 +89,7 @@ public record ChunkserverConfigCheck(
     @Override
     public List<Problem> findings() {
         List<Problem> findings = new ArrayList<>();
+        ignoredLines.ifPresent(findings::add);
         // The default host name, mfsmaster, has a separate check.
         if (virtualIp.isPresent()
                 && !resolved.equals(virtualIp)
@@ -89,8 +104,8 @@ public record ChunkserverConfigCheck(
                             + NameResolutionCheck.DEFAULT_MASTER_HOST
                             + " resolves to the virtual IP, then restart the service"));
         }
-        String seconds = delay.orElse(DEFAULT_DELAY_SECONDS);
-        if (isChunkserver(cfg) && !seconds.equals("1")) {
+        long seconds = delay.orElse(DEFAULT_DELAY_SECONDS);
+        if (isChunkserver(cfg) && seconds != 1) {
             findings.add(ProblemId.CONFIG_PROBLEM.local(
                     cfg + " has "
                             + (delay.isEmpty() ? "no " + DELAY_KEY + ", so the delay defaults to " : DELAY_KEY + " = ")

@@ -16,8 +16,8 @@ import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.config.MetaloggerListenHost;
 
 /**
- * Checks the operator's mfsmaster.cfg for settings that conflict with mfsha: changed ports, and a metalogger listen
- * address that standbys cannot use.
+ * Checks the operator's mfsmaster.cfg for lines that mfsmaster ignores, and for settings that conflict with mfsha:
+ * changed ports, and a metalogger listen address that standbys cannot use.
  *
  * @param cfg the path of the file
  * @param ports the mfsmaster ports that this node's agent uses
@@ -58,6 +58,7 @@ public record MasterConfigCheck(
                         cfg + ":" + line + " is longer than " + MasterConfigFile.MAX_LINE_LENGTH + " characters",
                         "the agent does not accept this file",
                         "shorten the line")));
+        IgnoredLines.finding(cfg, file.get()).ifPresent(findings::add);
         if (!configuredPorts(file.get()).equals(ports.toString())) {
             findings.add(ProblemId.CONFIG_PROBLEM.local(
                     "the ports in " + cfg + " have changed since the agent on this node was started",

@@ -1,7 +1,6 @@
 package org.mfsha.agent.cli.setup;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -10,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.files.BoundedInput;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
 
@@ -56,7 +56,7 @@ record ReconnectionDelay(Path file) {
     }
 
     private static boolean isSet(String text) {
-        return MasterConfigFile.parse(text).value(KEY).equals(Optional.of("1"));
+        return MasterConfigFile.parse(text).uint32(KEY).equals(Optional.of(1L));
     }
 
     boolean isSet() throws IOException {
@@ -74,8 +74,9 @@ record ReconnectionDelay(Path file) {
     }
 
     private String read() throws IOException {
-        try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
-            return new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
+        try {
+            byte[] content = BoundedInput.read(file, MasterConfigFile.MAX_BYTES, LinkOption.NOFOLLOW_LINKS);
+            return new String(content, StandardCharsets.ISO_8859_1);
         } catch (NoSuchFileException _) {
             return "";
         }

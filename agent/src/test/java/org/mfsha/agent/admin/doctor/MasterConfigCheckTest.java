@@ -69,4 +69,24 @@ final class MasterConfigCheckTest {
 
         assertThat(check().findings()).singleElement().asString().contains("MATOCU_LISTEN_PORT", "port 9421");
     }
+
+    @Test
+    void namesEachLineThatMfsmasterIgnoresWithoutItsContent() throws IOException {
+        Files.writeString(cfg, "\uFEFFBACK_LOGS = 7\n # note\nAUTH_CODE hunter2\nBACK_LOGS = 8\nBACK_LOGS = 9\tlogs\n");
+
+        assertThat(check().findings())
+                .singleElement()
+                .asString()
+                .contains(cfg.toString(), "line 1 ", "byte order mark", "line 3 ", "line 5 ")
+                .doesNotContain("line 2 ", "line 4 ", "hunter2");
+    }
+
+    @Test
+    void refusesFileAboveTheLimit() throws IOException {
+        Files.writeString(cfg, "#\n".repeat(512 * 1024));
+        assertThat(check().findings()).isEmpty();
+
+        Files.writeString(cfg, "#\n".repeat(512 * 1024 + 1));
+        assertThat(check().findings()).singleElement().asString().contains(cfg + " is larger than 1 MiB");
+    }
 }

@@ -191,7 +191,7 @@ final class MooseFsChecksTest {
         void chunkserverConfiguredWithNodeAddressInsteadOfVirtualIpIsCritical() {
             var check = new ChunkserverConfigCheck(
                     Path.of("/etc/mfs/mfschunkserver.cfg"),
-                    Optional.of("1"),
+                    Optional.of(1L),
                     "10.77.0.11",
                     Optional.of(Inet4Address.ofLiteral("10.77.0.11")),
                     Optional.of(VIRTUAL_IP),
@@ -205,6 +205,8 @@ final class MooseFsChecksTest {
         @CsvSource({
             "mfschunkserver.cfg, '', 1",
             "mfschunkserver.cfg, HDD_FSYNC_BEFORE_CLOSE = 1, 0",
+            "mfschunkserver.cfg, HDD_FSYNC_BEFORE_CLOSE = 0 # default, 1",
+            "mfschunkserver.cfg, HDD_FSYNC_BEFORE_CLOSE = yes, 1",
             "mfsmetalogger.cfg, '', 0"
         })
         void notesChunkserverThatDoesNotFsync(String name, String setting, int notes, @TempDir Path directory)
@@ -216,6 +218,17 @@ final class MooseFsChecksTest {
                             .findings())
                     .hasSize(notes)
                     .allMatch(finding -> finding.remedy().contains("HDD_FSYNC_BEFORE_CLOSE = 1"));
+        }
+
+        @Test
+        void acceptsCommentBehindANumberAndNamesAnIgnoredLine() {
+            Path cfg = Path.of("/etc/mfs/mfschunkserver.cfg");
+            var file = MasterConfigFile.parse(
+                    "MASTER_RECONNECTION_DELAY = 1 # for mfsha\nHDD_FSYNC_BEFORE_CLOSE = 1\nBIND_HOST: 10.0.0.1\n");
+
+            assertThat(onlyFinding(ChunkserverConfigCheck.of(cfg, file, _ -> Optional.empty(), Optional.empty()))
+                            .message())
+                    .contains(cfg.toString(), "line 3 ");
         }
 
         @Test
