@@ -19,6 +19,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
+import org.mfsha.agent.status.KnownMetalogger;
+import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.files.ChangelogEntry;
 
 /**
@@ -68,6 +70,10 @@ public final class RandomMessages {
             Map<SettingsFile, String> texts = new HashMap<>();
             Arrays.stream(SettingsFile.values()).forEach(file -> texts.put(file, text()));
             return new SharedConfig(random.nextLong(Long.MAX_VALUE), texts);
+        }
+        if (type == KnownMetalogger.class) {
+            List<Integer> ports = List.of(random.nextInt(1 << Short.SIZE));
+            return new KnownMetalogger(address().getHostAddress(), ports, of(Position.class), of(Instant.class));
         }
         if (type.isRecord()) {
             return record(type);
