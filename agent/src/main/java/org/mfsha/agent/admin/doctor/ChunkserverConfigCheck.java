@@ -39,18 +39,6 @@ public record ChunkserverConfigCheck(
     private static final String FSYNC_KEY = "HDD_FSYNC_BEFORE_CLOSE";
     private static final long DEFAULT_DELAY_SECONDS = 5;
 
-    /** Creates the check for a file of which the service ignores no line. */
-    public ChunkserverConfigCheck(
-            Path cfg,
-            Optional<Long> delay,
-            String host,
-            Optional<Inet4Address> resolved,
-            Optional<Inet4Address> virtualIp,
-            boolean hasStableSourceAddress,
-            boolean skipsFsync) {
-        this(cfg, delay, host, resolved, virtualIp, hasStableSourceAddress, skipsFsync, Optional.empty());
-    }
-
     /**
      * Creates the check from a parsed configuration file.
      *

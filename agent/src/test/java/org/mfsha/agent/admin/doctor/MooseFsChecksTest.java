@@ -196,7 +196,8 @@ final class MooseFsChecksTest {
                     Optional.of(Inet4Address.ofLiteral("10.77.0.11")),
                     Optional.of(VIRTUAL_IP),
                     true,
-                    false);
+                    false,
+                    Optional.empty());
             assertThat(onlyFinding(check).severity()).isEqualTo(Severity.CRITICAL);
             assertThat(onlyFinding(check).message()).contains("MASTER_HOST = 10.77.0.11", "restart the service");
         }
@@ -240,7 +241,8 @@ final class MooseFsChecksTest {
                     Optional.of(Inet4Address.ofLiteral("10.77.0.11")),
                     Optional.of(VIRTUAL_IP),
                     true,
-                    false);
+                    false,
+                    Optional.empty());
             assertThat(onlyFinding(check).message())
                     .contains("MASTER_HOST = 10.77.0.11", "restart the service")
                     .doesNotContain("reload");
@@ -255,7 +257,8 @@ final class MooseFsChecksTest {
                     Optional.of(VIRTUAL_IP),
                     Optional.of(VIRTUAL_IP),
                     true,
-                    false);
+                    false,
+                    Optional.empty());
             assertThat(onlyFinding(check).message()).contains("5 seconds", "MASTER_RECONNECTION_DELAY = 1");
         }
     }
