@@ -56,7 +56,7 @@ public final class CurrentView {
 
     /**
      * Returns the nodes, including the leader, that have every entry that the current leader has acknowledged to
-     * clients. Empty if synchronous replication is not active.
+     * clients. Empty if the leader has no synchronous standby.
      */
     public List<NodeId> synchronousNodes() {
         return synchronousNodes(view);
@@ -64,7 +64,7 @@ public final class CurrentView {
 
     private static List<NodeId> synchronousNodes(Coordinator.View state) {
         InSyncSet inSync = state.inSync();
-        return inSync.synchronous() && inSync.epoch() == state.leaderEpoch() ? inSync.nodes() : List.of();
+        return inSync.hasSynchronousStandby() && inSync.epoch() == state.leaderEpoch() ? inSync.nodes() : List.of();
     }
 
     /** Publishes a new view. Called after the core has handled an event. */
@@ -115,24 +115,24 @@ public final class CurrentView {
                 mode != SynchronousStandbys.Mode.ON
                                 || !CoreClient.isServing(latest)
                                 || latest.pause().isPresent()
+                                || !hasIssuedInSyncSet(latest)
                         ? ProtectionCounter.State.NOT_APPLICABLE
-                        : isSynchronous(latest)
+                        : latest.inSync().hasSynchronousStandby()
                                 ? ProtectionCounter.State.PROTECTED
                                 : ProtectionCounter.State.UNPROTECTED,
                 BootClock.nanos());
     }
 
     /**
-     * Returns whether the current leader has a synchronous standby. Unlike {@link #synchronousNodes}, this stays true
-     * while the leader moves to a higher epoch.
+     * Returns whether the current leader has issued an in-sync set. It holds its replies until then. The result stays
+     * true while the leader moves to a higher epoch.
      */
-    private static boolean isSynchronous(Coordinator.View state) {
-        return state.inSync().synchronous()
-                && state.inSync().epoch()
-                        >= state.voterState()
-                                .accepted()
-                                .latestLogStart()
-                                .map(EpochRecord::epoch)
-                                .orElse(0L);
+    private static boolean hasIssuedInSyncSet(Coordinator.View state) {
+        return state.inSync().epoch()
+                >= state.voterState()
+                        .accepted()
+                        .latestLogStart()
+                        .map(EpochRecord::epoch)
+                        .orElse(0L);
     }
 }

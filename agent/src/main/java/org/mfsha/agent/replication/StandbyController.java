@@ -614,6 +614,7 @@ public final class StandbyController {
         Optional<ReplicaLog> log = lifecycle.state().ifFollowing();
         boolean readinessChanged = log.isPresent() && readiness.check(log.get());
         if (lifecycle.state().ifServing().isPresent() || readiness.isCaughtUp()) {
+            readinessChanged |= lifecycle.coldStart().doubt().isPresent();
             lifecycle.coldStart().onRecovered();
         }
         if (readinessChanged || !lifecycle.state().equals(before)) {
@@ -668,7 +669,10 @@ public final class StandbyController {
                 new Position(appended.epoch(), Math.max(appended.version(), received)),
                 status.metadataId(),
                 status.hot() && readiness.isReady(),
-                (status.hot() || state instanceof ReplicaState.Receiving) && readiness.isCaughtUp());
+                (status.hot() || state instanceof ReplicaState.Receiving) && readiness.isCaughtUp(),
+                state instanceof ReplicaState.Serving
+                        ? Optional.of(ReplicaStatus.Doubt.SERVING)
+                        : lifecycle.coldStart().doubt());
     }
 
     /** Abandons the fetch in progress, if any. Its result is not posted to the core. */

@@ -5,7 +5,6 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.master.GuardedMaster;
@@ -23,6 +22,7 @@ import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.SyncStandbys;
 import org.mfsha.linux.BootClock;
 
 /**
@@ -116,8 +116,8 @@ public final class LeaderController {
     }
 
     /** Applies the in-sync set that a quorum has recorded, on the calling thread. */
-    public void awaitAcks(Set<NodeId> standbys) {
-        lifecycle.state().ifServing().ifPresent(activeMaster -> activeMaster.onInSyncSetAgreed(standbys));
+    public void awaitAcks(SyncStandbys request) {
+        lifecycle.state().ifServing().ifPresent(activeMaster -> activeMaster.onInSyncSetAgreed(request));
     }
 
     /** Blocks the clients and determines the final log position. A final drain also reads the reservations. */

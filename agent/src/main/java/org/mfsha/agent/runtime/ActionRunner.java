@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -100,7 +99,7 @@ final class ActionRunner {
             case Action.FinalDrain(long epoch) -> onLeader(leader -> leader.drain(epoch, Optional.empty(), true));
             case Action.FailBack(NodeId target) -> failBack.accept(target);
             case Action.Undrain _ -> onLeader(LeaderController::undrain);
-            case Action.AwaitAcks(long _, Set<NodeId> standbys) -> onLeader(leader -> leader.awaitAcks(standbys));
+            case Action.AwaitAcks(long _, var request) -> onLeader(leader -> leader.awaitAcks(request));
             case Action.Salvage(long epoch) -> onLeader(leader -> leader.salvage(epoch));
             case Action.KillMaster(long _, String reason) ->
                 onLeader(leader -> leader.lease().killHungMaster(reason));

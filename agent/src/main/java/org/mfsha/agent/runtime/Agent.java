@@ -282,7 +282,7 @@ public final class Agent implements AutoCloseable {
     private void run() throws IOException, InterruptedException {
         Thread.setDefaultUncaughtExceptionHandler(failures);
         node.start(operations.router()::executeForwarded);
-        inSyncWriter.start();
+        inSyncWriter.start(stored -> cluster.events().post(new Event.InSyncStored(stored)));
         core.start();
         configureFailback(config);
         dispatcher.setElectionListener(event -> {

@@ -135,7 +135,11 @@ final class HeartbeatBuilder {
         if (current.ineligible().isPresent()) {
             return current.ineligible().map(this::format);
         }
-        return current.inSync().mayContain(new NodeId(self))
+        // A leader that is alone can still switch over to this node. The status reports that state for the cluster.
+        boolean isLeaderAlone = current.leader().isPresent()
+                && current.inSync().synchronous()
+                && !current.inSync().hasSynchronousStandby();
+        return isLeaderAlone || current.inSync().mayContain(new NodeId(self))
                 ? Optional.empty()
                 : Optional.of("the node may be missing changelog entries; nodes that have all entries: "
                         + current.inSync().names());

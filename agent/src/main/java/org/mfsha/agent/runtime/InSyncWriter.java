@@ -7,14 +7,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.mfsha.agent.storage.InSyncFile;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.protocol.InSyncSet;
 
 /**
- * Persists the latest in-sync set that this voter has received. It writes in a separate thread, so elections do not
- * wait for it. It also rewrites an unchanged set whenever the {@link DiskMonitor} needs a test write.
+ * Persists the latest in-sync set that this voter has received, and reports each write to the core. It writes in a
+ * separate thread, so lease renewals do not wait for it. It also rewrites an unchanged set whenever the
+ * {@link DiskMonitor} needs a test write.
  */
 final class InSyncWriter {
     private static final Logger LOG = System.getLogger(InSyncWriter.class.getName());
@@ -55,8 +57,9 @@ final class InSyncWriter {
         return latest;
     }
 
-    void start() {
-        Workers.start("in-sync-writer", this::run);
+    /** @param onStored receives each set after it has been fsynced */
+    void start(Consumer<InSyncSet> onStored) {
+        Workers.start("in-sync-writer", () -> run(onStored));
     }
 
     /** Schedules a write if the in-sync set has changed. Called by the core thread after each event. */
@@ -67,12 +70,17 @@ final class InSyncWriter {
         }
     }
 
-    private void run() throws InterruptedException {
+    private void run(Consumer<InSyncSet> onStored) throws InterruptedException {
         while (true) {
-            boolean _ = changed.tryAcquire(disk.secondsUntilNextTest(), TimeUnit.SECONDS);
+            // Clients may be waiting for the write, so a failed one is repeated soon.
+            boolean _ =
+                    changed.tryAcquire(disk.problem().isPresent() ? 1 : disk.secondsUntilNextTest(), TimeUnit.SECONDS);
             changed.drainPermits();
             InSyncSet next = latest;
-            disk.measure(() -> file.save(next));
+            disk.measure(() -> {
+                file.save(next);
+                onStored.accept(next);
+            });
             onAttempted(next);
         }
     }
@@ -83,8 +91,8 @@ final class InSyncWriter {
     }
 
     /**
-     * Waits for a limited time until the latest set is written. The leader may have relied on it to continue without a
-     * standby, so an agent that stops cleanly must not return with an older one.
+     * Waits for a limited time until the latest set is written. An older set may lack a standby, which could then not
+     * take over after a restart of the cluster.
      */
     synchronized void flush() throws InterruptedException {
         long deadline = System.nanoTime() + FLUSH_TIMEOUT.toNanos();

@@ -62,6 +62,7 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.SyncStandbys;
 import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
@@ -467,8 +468,8 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
     }
 
     /** Called on the core thread when a quorum has recorded the in-sync set. */
-    public void onInSyncSetAgreed(Set<NodeId> standbys) {
-        sync.onInSyncSetAgreed(standbys);
+    public void onInSyncSetAgreed(SyncStandbys request) {
+        sync.onInSyncSetAgreed(request);
     }
 
     /** Unblocks the clients after a drain. */

@@ -35,7 +35,7 @@ final class DiskMonitorTest {
         var writer = new InSyncWriter(directory, disk);
         try {
             assertThat(holder.inputReader().readLine()).isEqualTo("held");
-            writer.start();
+            writer.start(_ -> {});
             writer.observe(Views.following("a", new InSyncSet(1, 1, new Position(1, 1), List.of(Views.SELF))));
             Await.until("the blocked write is reported", () -> disk.problem().isPresent());
             assertThat(disk.problems()).singleElement().asString().contains("has been blocked for", "DATA_PATH");

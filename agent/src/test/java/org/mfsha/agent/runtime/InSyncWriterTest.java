@@ -25,7 +25,7 @@ final class InSyncWriterTest {
         Process holder = FileLease.hold(Files.createFile(directory.resolve("in-sync.spare")));
         try (var executor = Executors.newSingleThreadExecutor()) {
             assertThat(holder.inputReader().readLine()).isEqualTo("held");
-            writer.start();
+            writer.start(_ -> {});
             writer.observe(Views.following("a", inSync));
 
             Future<InSyncSet> storedAfterFlush = executor.submit(() -> {

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.core.protocol.ReplicaStatus.Doubt;
 
 final class ColdStartMarkerTest {
     @TempDir
@@ -36,6 +37,27 @@ final class ColdStartMarkerTest {
         restarted.onRecovered();
         assertThat(restarted.isCold()).isFalse();
         assertThat(start("boot-2").isCold()).isFalse();
+    }
+
+    @Test
+    void crashOfTheAgentLeavesDoubtAcrossOrderlyRebootUntilTheNodeHasRecovered() {
+        assertThat(start("boot-1").doubt()).isEmpty();
+        start("boot-1").onStopped();
+
+        ColdStartMarker rebooted = start("boot-2");
+        assertThat(rebooted.doubt()).contains(Doubt.AGENT_CRASH);
+
+        rebooted.onRecovered();
+        rebooted.onStopped();
+        assertThat(start("boot-2").doubt()).isEmpty();
+    }
+
+    @Test
+    void powerFailureAfterCrashOfTheAgentIsCold() {
+        start("boot-1");
+        start("boot-1");
+
+        assertThat(start("boot-2").doubt()).contains(Doubt.POWER_FAILURE);
     }
 
     @Test

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
@@ -18,6 +19,7 @@ import org.mfsha.core.election.CampaignState.Stage.Vote;
 import org.mfsha.core.election.CampaignState.TimedPromise;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
+import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.Message.Grant;
 import org.mfsha.core.protocol.Message.Paused;
@@ -202,7 +204,6 @@ final class Campaign extends Role {
      * candidate.
      */
     private void onPreVotePassed(CampaignState campaign) {
-        state.coldStart = state.coldStart.beginningAt(now);
         if (catchUpStage.verdict(campaign, Map.of()) instanceof LogComparison.Verdict.Ineligible ineligible) {
             catchUpStage.markIneligible(campaign, ineligible, campaign.deadline());
         } else {
@@ -270,8 +271,8 @@ final class Campaign extends Role {
         Membership previousMembers = context.members;
         context.members = context.membersOf(memberSet);
         state.leadership = state.leadership.map(LeaderState::withoutPendingMembership);
-        state.hasAllAcked = catchUpStage.hasAllAcked(campaign.inSync(), lineage);
-        state.inSync = campaign.inSync();
+        state.hasAllAcked = catchUpStage.hasAllAcked(campaign);
+        state.inSync = InSyncSet.latest(Stream.of(state.inSync, campaign.inSync()));
         var accepting = new Accept(lineage, 0, LeaseTracker.EMPTY);
         CampaignState next = campaign.withStage(accepting, now + electionTimeout(), now + timing.retryNanos());
         state.campaign = Optional.of(next);
@@ -369,17 +370,20 @@ final class Campaign extends Role {
     }
 
     private void resendProposals(CampaignState campaign, boolean preVote) {
-        var propose = new Propose(campaign.epoch(), preVote, state.localStatus);
+        boolean isFinal = catchUpStage.isFinalReportDue(campaign);
+        var propose = new Propose(
+                campaign.epoch(), preVote, state.localStatus, isFinal ? Optional.of(true) : Optional.empty());
         electorate(campaign).peers().stream()
-                .filter(peer -> !campaign.promises().containsKey(peer) || needsFreshStatus(campaign, peer))
+                .filter(peer -> isFinal || !campaign.promises().containsKey(peer) || needsFreshStatus(campaign, peer))
                 .forEach(peer -> context.send(peer, propose));
     }
 
     private boolean needsFreshStatus(CampaignState campaign, NodeId peer) {
         boolean awaitsFinalReport = campaign.stage() instanceof CatchUp catchUp && catchUp.awaitsFinalReport(peer);
+        ReplicaStatus status =
+                requireNonNull(campaign.promises().get(peer)).promise().status();
         return electorate(campaign).candidates().contains(peer)
-                && (awaitsFinalReport
-                        || requireNonNull(campaign.promises().get(peer)).hasNoData());
+                && (awaitsFinalReport || !status.hasData() || status.isServing());
     }
 
     void onVoteDenied(NodeId from, VoteDenied denial) {

@@ -50,6 +50,11 @@ record CampaignState(
             return receivedAt - promise.lastGrant().ageNanos();
         }
 
+        /** Returns whether the voter has sent the promise after all older leases had expired. */
+        boolean isAfterFence() {
+            return promise.afterFence().orElse(false);
+        }
+
         boolean hasNoData() {
             return !promise.status().hasData();
         }

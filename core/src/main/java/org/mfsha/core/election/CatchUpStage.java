@@ -1,7 +1,5 @@
 package org.mfsha.core.election;
 
-import static java.util.Objects.requireNonNull;
-
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +14,6 @@ import org.mfsha.core.election.LogComparison.Verdict.Fetch;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action;
-import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message.LastGrant;
 import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.Message.Propose;
@@ -59,10 +56,8 @@ final class CatchUpStage extends Role {
                 if (now >= readyAt(campaign, catchUp)) {
                     if (needsFinalReports(campaign, catchUp)) {
                         requestFinalReports(campaign, catchUp);
-                    } else if (isAckedEndKnown(campaign, catchUp)) {
+                    } else if (!awaitsProof(campaign)) {
                         context.campaign.startAccept(campaign);
-                    } else {
-                        markIneligible(campaign, noSyncStandbyVerdict(campaign), replyDeadline(catchUp));
                     }
                 }
             }
@@ -78,10 +73,7 @@ final class CatchUpStage extends Role {
         }
         return Optional.of(
                 switch (verdict(campaign, catchUp.failures())) {
-                    case LogComparison.Verdict.Ineligible _ ->
-                        state.coldStart.endsAt() > now
-                                ? Math.min(state.coldStart.endsAt(), replyDeadline(catchUp))
-                                : replyDeadline(catchUp);
+                    case LogComparison.Verdict.Ineligible _ -> replyDeadline(catchUp);
                     case LogComparison.Verdict.Fetch _ -> catchUp.nextFetchAt();
                     case LogComparison.Verdict.Ready _ -> readyAt(campaign, catchUp);
                 });
@@ -95,10 +87,11 @@ final class CatchUpStage extends Role {
         if (needsFinalReports(campaign, catchUp)) {
             return finalReportTime(campaign);
         }
+        if (awaitsProof(campaign)) {
+            return campaign.deadline();
+        }
         long fence = fence(campaign);
-        if (!isAckedEndKnown(campaign, catchUp)
-                || someCandidateIsAboutToPromise(campaign)
-                || isLastLeaderLoading(campaign)) {
+        if (someCandidateIsAboutToPromise(campaign) || isLastLeaderLoading(campaign)) {
             return Math.max(fence, replyDeadline(catchUp));
         }
         List<NodeId> others = otherCandidates(campaign);
@@ -168,29 +161,14 @@ final class CatchUpStage extends Role {
                         .isPresent();
     }
 
-    /**
-     * Returns whether the end of the entries acknowledged to clients is known. With synchronous replication, every
-     * synchronous standby has all of those entries. One of them must therefore either be this node or report its
-     * position after the old lease has expired. A report without data does not count, because a newly started agent may
-     * not have read its disk yet.
-     */
-    private boolean isAckedEndKnown(CampaignState campaign, CatchUp catchUp) {
-        InSyncSet inSync = campaign.inSync();
-        return !inSync.synchronous()
-                || inSync.nodes().contains(context.members.self())
-                || catchUp.finalReportsFrom().stream()
-                        .anyMatch(node -> inSync.nodes().contains(node)
-                                && !requireNonNull(campaign.promises().get(node))
-                                        .hasNoData())
-                || isEndKnown(campaign)
-                || state.backoff.isLossAccepted(now);
+    /** Returns whether this node depends on a report that a synchronous standby sends after the fence. */
+    private boolean awaitsProof(CampaignState campaign) {
+        return needsProof() && proof(campaign) instanceof TakeoverProof.Result.AwaitsFinalReport;
     }
 
-    private static LogComparison.Verdict.Ineligible noSyncStandbyVerdict(CampaignState campaign) {
-        return new LogComparison.Verdict.Ineligible(
-                "only " + campaign.inSync().names() + " are known to have all entries acknowledged to clients, "
-                        + "and none of them responds: bring one back",
-                true);
+    /** Returns whether the report of {@link #awaitsProof} is missing, and can be requested now. */
+    boolean isFinalReportDue(CampaignState campaign) {
+        return campaign.stage() instanceof CatchUp && now >= fence(campaign) && awaitsProof(campaign);
     }
 
     private List<NodeId> otherCandidates(CampaignState campaign) {
@@ -283,44 +261,21 @@ final class CatchUpStage extends Role {
                     : verdict;
         }
         LogComparison.Verdict verdict = compareLogs(campaign).verdict(lostHolders);
-        return verdict instanceof LogComparison.Verdict.Ineligible
-                ? verdict
-                : state.coldStart
-                        .blocker(silentInSyncNodes(campaign), now)
-                        .or(() -> restartBlocker(campaign))
-                        .<LogComparison.Verdict>map(reason -> new LogComparison.Verdict.Ineligible(reason, true))
-                        .orElse(verdict);
+        return !(verdict instanceof LogComparison.Verdict.Ineligible)
+                        && proof(campaign) instanceof TakeoverProof.Result.Missing(String reason)
+                ? new LogComparison.Verdict.Ineligible(reason, true)
+                : verdict;
     }
 
-    /**
-     * Returns why a node that has not heard from a leader since its agent started must wait for the previous one.
-     *
-     * <p>An asynchronous set still has a standby for a moment after it has stopped, while the leader confirms further
-     * changes. If the quorum stops in that moment, as in a shutdown of all hosts, only the leader's node has those
-     * changes. It has not failed, so nothing justifies their loss. After a power failure, the last changes may be lost
-     * on every node, and the limited wait of {@link ColdStart} applies instead.
-     */
-    private Optional<String> restartBlocker(CampaignState campaign) {
-        InSyncSet inSync = campaign.inSync();
-        boolean hasHeardALeader = state.follower.epoch() != 0;
-        if (inSync.nodes().isEmpty() || inSync.synchronous() || hasHeardALeader || state.coldStart.waitNanos() != 0) {
-            return Optional.empty();
-        }
-        return lastLeader(campaign)
-                .filter(silentInSyncNodes(campaign)::contains)
-                .map(leader -> "the previous leader may have confirmed further changes after this node's agent had"
-                        + " stopped; bring back " + leader);
+    /** Returns false for an epoch bump, which continues the leader's log, and for a forced failover. */
+    private boolean needsProof() {
+        return state.leadership.isEmpty() && !state.backoff.isLossAccepted(now);
     }
 
-    /**
-     * Returns the other candidates that may be in the in-sync set and have not replied. An agent replies only
-     * after it has read its disk.
-     */
-    private List<NodeId> silentInSyncNodes(CampaignState campaign) {
-        return otherCandidates(campaign).stream()
-                .filter(campaign.inSync()::mayContain)
-                .filter(node -> !campaign.peerStatuses().containsKey(node))
-                .toList();
+    private TakeoverProof.Result proof(CampaignState campaign) {
+        return new TakeoverProof(
+                        campaign, compareLogs(campaign), context.campaign.electorate(campaign), state.localStatus)
+                .result();
     }
 
     /** Returns whether the promises show that this node is no longer a candidate of the cluster. */
@@ -388,21 +343,9 @@ final class CatchUpStage extends Role {
         }
     }
 
-    /**
-     * Returns whether this node has every entry that the previous leader acknowledged to clients. The node must have
-     * been a synchronous standby and must have followed the leader ever since, because a standby that was down may have
-     * lost entries in a power failure.
-     *
-     * @param inSync the latest in-sync set
-     * @param lineage the lineage of this node's new epoch
-     */
-    boolean hasAllAcked(InSyncSet inSync, Lineage lineage) {
-        return inSync.synchronous()
-                && inSync.nodes().contains(context.members.self())
-                && inSync.epoch() == lineage.beforeLatestLog().epoch()
-                && state.isFromThisIncarnation(inSync)
-                && state.localStatus.caughtUp()
-                && !state.backoff.isLossAccepted(now);
+    /** Returns whether this node has every entry that the previous leader acknowledged to clients. */
+    boolean hasAllAcked(CampaignState campaign) {
+        return needsProof() && proof(campaign) instanceof TakeoverProof.Result.Sufficient(boolean complete) && complete;
     }
 
     // ---------------------------------------------------------------- fetching entries

@@ -72,7 +72,7 @@ public final class Coordinator implements ElectionStateMachine {
             case Event.HeartbeatReceived(NodeId node) -> context.newCluster.onHeartbeatReceived(node);
             case Event.NewClusterRequested request -> context.newCluster.onRequest(request);
             case Event.FailbackConfigured(long delayNanos) -> context.leader.failback.onConfigured(delayNanos);
-            case Event.ColdStarted(long waitNanos) -> context.state.coldStart = new ColdStart(waitNanos);
+            case Event.InSyncStored(InSyncSet stored) -> context.leader.inSyncTracker.onStored(stored);
             case Event.LocalStatusChanged(var status) -> context.state.updateLocalStatus(status);
             case Event.TailFetched(var status) -> {
                 context.state.updateLocalStatus(status);
@@ -96,7 +96,7 @@ public final class Coordinator implements ElectionStateMachine {
             case Event.MembershipChangeRequested request -> context.leader.membershipChange.onRequest(request);
             case Event.PauseRequested request -> context.pause.onRequest(request);
             case Event.ResumeRequested _ -> context.pause.onResume();
-            case Event.VirtualIpObserved _ -> {}
+            case Event.VirtualIpObserved _, Event.ColdStarted _ -> {}
             case Event.FailoverManagerCommand _ ->
                 context.reply(
                         false,

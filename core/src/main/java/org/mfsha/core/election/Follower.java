@@ -29,7 +29,6 @@ final class Follower extends Role {
         boolean isNewLeader = state.follower.isNewLeader(epoch);
         state.follower = state.follower.withContact(leader, epoch, now);
         state.backoff = state.backoff.reset(now);
-        state.coldStart = ColdStart.NONE;
         boolean known = epoch == state.voter.accepted().epoch();
         if (isNewLeader && known && !leader.equals(context.members.self())) {
             context.emit(new Action.Follow(leader, state.voter.accepted()));

@@ -1,8 +1,6 @@
 package org.mfsha.core.election;
 
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.LeaderState.Stage;
@@ -11,17 +9,20 @@ import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.core.protocol.Message.Grant;
 import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.protocol.SyncStandbys;
 
 /**
- * Maintains the leader's in-sync set. A responsive standby may lag by up to twice {@code Timing.lagNanos}. An
- * unresponsive standby may return with the entries it had, so it stays in the set until the leader's log advances past
- * it. A standby that is catching up joins only when it reports that it has caught up, because until then a power
- * failure could destroy the entries it has just copied.
+ * Maintains the leader's in-sync set: the leader, and the standbys for which its replies wait. During a pause the set
+ * is the leader alone, because the leader may then lose its standbys and its quorum together. The leader issues
+ * no set before the runtime's first request, and counts as alone until then; see {@link TakeoverProof}.
  *
- * <p>With synchronous replication, the set consists of exactly the leader and the synchronous standbys. The order of
- * steps is essential: a standby is added to the set only after the leader has started waiting for its acknowledgements,
- * and is removed before the leader stops waiting for them.
+ * <p>The order of steps is essential. A standby is added only after the leader has started to wait for it. The leader
+ * stops waiting for it only after a quorum has stored a set without it.
+ *
+ * <p>With {@code SYNCHRONOUS = off}, the set is asynchronous. A responsive standby may then lag by up to twice
+ * {@code Timing.lagNanos}. An unresponsive standby stays in the set until the leader's log advances past it.
  */
 final class InSyncTracker extends Role {
     InSyncTracker(Context context) {
@@ -29,196 +30,189 @@ final class InSyncTracker extends Role {
     }
 
     /**
-     * Two recent samples of the leader's log position, and the leader's synchronous standbys.
+     * Two recent samples of the leader's log position, and the state of its synchronous standbys.
      *
      * @param older the older sample, which is not ahead of the newer one
      * @param sampledAt the time of the newer sample
      */
-    record Progress(Position older, Position newer, long sampledAt, SyncStandbyUpdate syncStandbys) {
-        static final Progress NONE = new Progress(Position.NONE, Position.NONE, 0, SyncStandbyUpdate.NONE);
-
-        private Progress with(SyncStandbyUpdate next) {
-            return new Progress(older, newer, sampledAt, next);
-        }
-
-        /**
-         * Sets the position that a standby must reach to join the in-sync set. That position may not be on any disk
-         * yet.
-         */
-        private Progress requiring(Position position, long now) {
-            return new Progress(older, position, now, syncStandbys);
-        }
-
-        /** Restarts a pending update after an epoch bump, because request rounds are counted per epoch. */
-        Progress afterEpochBump() {
-            return syncStandbys.isAgreed() ? this : with(SyncStandbyUpdate.pending(syncStandbys.standbys()));
-        }
+    record Progress(Position older, Position newer, long sampledAt, Announcement announcement) {
+        static final Progress NONE = new Progress(Position.NONE, Position.NONE, 0, Announcement.NONE);
     }
 
-    /**
-     * The standbys that must acknowledge an entry before the leader replies to clients, and the progress of announcing
-     * them to a quorum.
-     *
-     * @param rounds the lease request rounds that carried this set, tracked until a quorum has received it
-     * @param receivedBy the voters that have received the set
-     * @param isAgreed whether a quorum has received the set
-     */
-    record SyncStandbyUpdate(Set<NodeId> standbys, Set<Long> rounds, Set<NodeId> receivedBy, boolean isAgreed) {
-        static final SyncStandbyUpdate NONE = new SyncStandbyUpdate(Set.of(), Set.of(), Set.of(), true);
+    // ---------------------------------------------------------------- requests of the runtime
 
-        SyncStandbyUpdate {
-            rounds = Set.copyOf(rounds);
-            receivedBy = Set.copyOf(receivedBy);
-        }
-
-        private static SyncStandbyUpdate pending(Set<NodeId> standbys) {
-            return new SyncStandbyUpdate(standbys, Set.of(), Set.of(), false);
-        }
-
-        private SyncStandbyUpdate sentIn(long round) {
-            return isAgreed ? this : new SyncStandbyUpdate(standbys, with(rounds, round), receivedBy, false);
-        }
-
-        private SyncStandbyUpdate receivedBy(NodeId voter) {
-            return new SyncStandbyUpdate(standbys, rounds, with(receivedBy, voter), false);
-        }
-
-        private SyncStandbyUpdate agreed() {
-            return new SyncStandbyUpdate(standbys, Set.of(), Set.of(), true);
-        }
-
-        private static <T> Set<T> with(Set<T> set, T element) {
-            var updated = new HashSet<>(set);
-            updated.add(element);
-            return updated;
-        }
-    }
-
-    /**
-     * Announces a new set of synchronous standbys with an immediate lease request. Repeating the event while the update
-     * is pending has no effect.
-     */
+    /** Starts to announce the requested standbys with an immediate lease request. */
     void onSyncStandbysChanged(Event.SyncStandbysChanged event) {
-        state.leadershipIncluding(event.epoch()).ifPresent(leadership -> {
-            Progress progress = leadership.progress();
-            if (progress.syncStandbys().isAgreed()
-                    || !progress.syncStandbys().standbys().equals(event.standbys())) {
-                Progress next = progress.with(SyncStandbyUpdate.pending(event.standbys()));
-                boolean ends = state.inSync.synchronous() && event.standbys().isEmpty();
-                context.updateLeadership(leadership.withProgress(
-                        ends // An asynchronous standby may lack entries already acknowledged to clients.
-                                ? next.requiring(new Position(leadership.epoch(), event.clientAckedBefore()), now)
-                                : next));
-                context.leader.renew();
-            }
-            replyIfAgreed();
-        });
+        if (state.leadershipIncluding(event.epoch()).isEmpty()) {
+            return;
+        }
+        Announcement before = announcement();
+        set(before.requesting(event.request(), now));
+        if (!announcement().requested().equals(before.requested())) {
+            context.leader.renew();
+        }
+        replyIfStored();
     }
 
-    /** Records that a voter has received the lease request of the given round. */
-    void onGrant(NodeId voter, long round) {
+    void onGrant(NodeId voter, Grant grant) {
+        if (state.inSync.epoch() == grant.epoch()) {
+            set(announcement().withGrant(voter, grant));
+        }
+        if (isReadyToAnnounce()) {
+            context.leader.renew();
+        }
+        replyIfStored();
+    }
+
+    /** Records that this node's disk has the given set. */
+    void onStored(InSyncSet stored) {
+        state.storedInSync = stored;
+        if (state.leadership.isPresent()) {
+            replyIfStored();
+        }
+    }
+
+    /**
+     * Returns whether a new request may be announced. A standby is removed only if a quorum has renewed the lease
+     * since the request. Otherwise the fault may be at this node: if it can send but not receive, it would remove the
+     * standbys that must replace it.
+     */
+    private boolean isReadyToAnnounce() {
+        LeaderState leadership = state.leadership.orElseThrow();
+        Announcement announcement = announcement();
+        return !announcement.isAnnounced()
+                && (announcement.keepsAllStandbys()
+                        || leadership.pauseState().isActive()
+                        || (leadership.holdsLease(now) && quorumRepliedAt(leadership) >= announcement.requestedAt()));
+    }
+
+    /** Returns the send time of the latest lease request that a quorum has granted. */
+    private long quorumRepliedAt(LeaderState leadership) {
+        return leadership.lease().until() - timing.leaseNanos();
+    }
+
+    private void replyIfStored() {
+        LeaderState leadership = state.leadership.orElseThrow();
+        Announcement announcement = announcement();
+        if (announcement.isAnswered() || !announcement.isAnnounced()) {
+            return;
+        }
+        Membership members = context.membersOf(leadership.memberSet());
+        if (members.voters().stream().filter(this::hasStored).count() >= members.quorum()) {
+            set(announcement.answered());
+            context.emit(new Action.AwaitAcks(
+                    leadership.epoch(), announcement.requested().orElseThrow()));
+        }
+    }
+
+    /**
+     * Returns whether the voter reports the present members of the set to every later campaign, even after a power
+     * failure. This node does not count once it has promised a later epoch, because that promise may have an older set.
+     */
+    private boolean hasStored(NodeId voter) {
+        long epoch = state.leadership.orElseThrow().epoch();
+        Announcement.Storage storage = announcement().storage();
+        return state.inSync.epoch() == epoch
+                && (voter.equals(context.members.self())
+                        ? state.voter.promised() == epoch && state.storedSerial(epoch) >= storage.firstSerial()
+                        : storage.voters().contains(voter));
+    }
+
+    /** Returns whether the voter may confirm a pause. It must have stored that the leader is alone. */
+    boolean isReadyForPause(NodeId voter) {
+        return announcement().announced().filter(SyncStandbys::synchronous).isEmpty() || hasStored(voter);
+    }
+
+    /** Returns whether the runtime waits for a response, and may be holding all replies meanwhile. */
+    boolean isResponseDue() {
+        return !announcement().isAnswered();
+    }
+
+    private Announcement announcement() {
+        return state.leadership.orElseThrow().progress().announcement();
+    }
+
+    private void set(Announcement next) {
         LeaderState leadership = state.leadership.orElseThrow();
         Progress progress = leadership.progress();
-        if (progress.syncStandbys().rounds().contains(round)) {
-            context.updateLeadership(leadership.withProgress(
-                    progress.with(progress.syncStandbys().receivedBy(voter))));
-            replyIfAgreed();
-        }
+        context.updateLeadership(
+                leadership.withProgress(new Progress(progress.older(), progress.newer(), progress.sampledAt(), next)));
     }
 
-    /**
-     * Notifies the runtime once a quorum, counting this node, has received the new set. During a pause no quorum is
-     * needed, because no node can take over.
-     */
-    private void replyIfAgreed() {
-        LeaderState leadership = state.leadership.orElseThrow();
-        SyncStandbyUpdate syncStandbys = leadership.progress().syncStandbys();
-        Membership members = context.membersOf(leadership.memberSet());
-        long received = members.voters().stream()
-                .filter(voter -> voter.equals(members.self())
-                        || syncStandbys.receivedBy().contains(voter))
-                .count();
-        boolean isAgreed =
-                received >= members.quorum() || leadership.pauseState().isInForce(now);
-        if (isAgreed && !syncStandbys.isAgreed()) {
-            context.updateLeadership(
-                    leadership.withProgress(leadership.progress().with(syncStandbys.agreed())));
-            context.emit(new Action.AwaitAcks(leadership.epoch(), syncStandbys.standbys()));
-        }
-    }
+    // ---------------------------------------------------------------- the set
 
-    /**
-     * Updates the in-sync set and returns it for the leader's next lease request.
-     */
+    /** Updates the in-sync set and returns it for the leader's next lease request. */
     InSyncSet refresh() {
-        LeaderState leadership = state.leadership.orElseThrow();
-
-        if (!(leadership.stage() instanceof Stage.Elected) && !isFrozen(leadership)) {
-            Progress progress = progress(leadership);
-            update(leadership.withProgress(progress.with(
-                    progress.syncStandbys().sentIn(leadership.lease().round()))));
+        if (isReadyToAnnounce()) {
+            set(announcement().announcing());
         }
+        announcement().announced().filter(announced -> !isFrozen(announced)).ifPresent(this::issue);
         return state.inSync;
-    }
-
-    /**
-     * Returns whether the set must stay unchanged because the leader is suspended. Such a leader may be able to send
-     * but not to receive, and removing its standbys would prevent the takeover. It serves no clients, so they fall no
-     * further behind. The set still becomes asynchronous for a pause, and synchronous again afterwards.
-     */
-    private boolean isFrozen(LeaderState leadership) {
-        boolean mustBecomeSynchronous = !state.inSync.synchronous()
-                && !leadership.progress().syncStandbys().standbys().isEmpty();
-        return leadership.suspended() && !leadership.pauseState().isActive() && !mustBecomeSynchronous;
     }
 
     /** Updates the set when the service resumes, because the lease may expire again before the next regular request. */
     void onResumed() {
-        LeaderState leadership = state.leadership.orElseThrow();
-        if (leadership.progress().syncStandbys().isAgreed()) {
-            update(leadership.withProgress(progress(leadership)));
-        } else {
-            context.leader.renew();
+        if (announcement().isAnnounced()) {
+            announcement().announced().ifPresent(this::issue);
         }
     }
 
-    private Progress progress(LeaderState leadership) {
+    /**
+     * Returns whether the set must stay unchanged. A suspended leader serves no clients, so asynchronous standbys fall
+     * no further behind.
+     */
+    private boolean isFrozen(SyncStandbys announced) {
+        LeaderState leadership = state.leadership.orElseThrow();
+        return leadership.stage() instanceof Stage.Elected
+                || (leadership.suspended() && !announced.synchronous() && !state.inSync.synchronous());
+    }
+
+    private void issue(SyncStandbys announced) {
+        LeaderState leadership = state.leadership.orElseThrow();
+        LeaderState sampled = leadership.withProgress(sample(leadership));
+        context.updateLeadership(sampled);
+        List<NodeId> nodes = context.members.candidates().stream()
+                .filter(node -> node.equals(context.members.self()) || isInSync(sampled, announced, node))
+                .toList();
+        InSyncSet previous = state.inSync;
+        Position position = sampled.progress().older();
+        boolean isNewKind = previous.epoch() != leadership.epoch() || previous.synchronous() != announced.synchronous();
+        boolean hasOtherMembers = !previous.nodes().equals(nodes);
+        if (isNewKind || hasOtherMembers || !previous.position().equals(position)) {
+            long serial = previous.epoch() == leadership.epoch() ? previous.serial() + 1 : 1;
+            state.inSync = new InSyncSet(leadership.epoch(), serial, position, nodes, announced.synchronous());
+            if (isNewKind || (hasOtherMembers && announced.synchronous())) {
+                set(announcement().issued(serial, leadership.lease().round()));
+            }
+        }
+    }
+
+    private Progress sample(LeaderState leadership) {
         InSyncSet previous = state.inSync;
         Progress current = leadership.progress();
         if (previous.epoch() < leadership.firstEpoch()) { // First update: the previous leader's position still applies.
-            return new Progress(previous.position(), leadership.startPosition(), now, current.syncStandbys());
+            return new Progress(previous.position(), leadership.startPosition(), now, current.announcement());
         }
         return now - current.sampledAt() >= timing.lagNanos()
-                ? new Progress(current.newer(), state.localStatus.position(), now, current.syncStandbys())
+                ? new Progress(current.newer(), state.localStatus.position(), now, current.announcement())
                 : current;
     }
 
-    private void update(LeaderState leadership) {
-        context.updateLeadership(leadership);
-        InSyncSet previous = state.inSync;
-        Position position = leadership.progress().older();
-        Set<NodeId> syncStandbys = leadership.progress().syncStandbys().standbys();
-        // During a pause the leader may continue without its standbys, and no voter would learn of it.
-        boolean synchronous =
-                !syncStandbys.isEmpty() && !leadership.pauseState().isActive();
-        List<NodeId> nodes = context.members.candidates().stream()
-                .filter(node -> node.equals(context.members.self())
-                        || (synchronous ? syncStandbys.contains(node) : isInSync(leadership, node)))
-                .toList();
-        if (previous.epoch() != leadership.epoch()
-                || previous.synchronous() != synchronous
-                || !previous.nodes().equals(nodes)
-                || !previous.position().equals(position)) {
-            long serial = previous.epoch() == leadership.epoch() ? previous.serial() + 1 : 1;
-            state.inSync = new InSyncSet(leadership.epoch(), serial, position, nodes, synchronous);
-        }
+    private boolean isInSync(LeaderState leadership, SyncStandbys announced, NodeId node) {
+        return announced.synchronous()
+                ? announced.standbys().contains(node)
+                        && !leadership.pauseState().isActive()
+                : keepsUp(leadership, node);
     }
 
-    private boolean isInSync(LeaderState leadership, NodeId node) {
+    /**
+     * Returns whether an asynchronous standby is close enough to the leader. One that is catching up joins only when it
+     * reports that it has caught up, because until then a power failure could destroy the entries it has just copied.
+     */
+    private boolean keepsUp(LeaderState leadership, NodeId node) {
         // A standby's silence counts only while a quorum replies. Otherwise the fault may be at this node.
-        long quorumRepliedAt = leadership.lease().until() - timing.leaseNanos();
-        long cutoff =
-                (leadership.pauseState().isActive() ? now : Math.min(now, quorumRepliedAt)) - timing.detectionNanos();
+        long cutoff = (leadership.pauseState().isActive() ? now : Math.min(now, quorumRepliedAt(leadership)))
+                - timing.detectionNanos();
         boolean responsive =
                 leadership.lease().grants().isGrantedBy(node, cutoff) || state.follower.lastContactAt() > cutoff;
         boolean wasInSync = state.inSync.mayContain(node);

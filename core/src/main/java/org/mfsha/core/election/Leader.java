@@ -9,6 +9,7 @@ import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.Message.Accept;
 import org.mfsha.core.protocol.Message.Grant;
@@ -44,7 +45,6 @@ final class Leader extends Role {
         var lease = new Lease(grants, until, round, now + timing.renewNanos());
         state.follower = state.follower.withoutLeader().withContact(context.members.self(), lineage.epoch(), now);
         state.backoff = state.backoff.reset(now);
-        state.coldStart = ColdStart.NONE;
         if (state.leadership.isPresent()) {
             LeaderState bumped = state.leadership.get().withEpochBump(lineage, memberSet, lease);
             context.updateLeadership(bumped);
@@ -172,6 +172,7 @@ final class Leader extends Role {
         LeaderState next = nextRound(leadership, now + renewInterval(leadership));
         boolean leased = next.holdsLease(now);
         Pause pause = next.pauseState().toMessage(timing, now);
+        InSyncSet inSync = inSyncTracker.refresh();
         if (state.voter.promised() == next.epoch()) { // Apply the pause to the local voter before sending it.
             context.voter.onPauseUpdate(pause);
             context.pause.onConfirmed(context.members.self(), pause.serial());
@@ -179,8 +180,7 @@ final class Leader extends Role {
         // Remote standbys learn of the leader in this way. Their grants do not count.
         context.send(
                 context.members.followers(),
-                new Renew(
-                        next.epoch(), next.lease().round(), leased, state.localStatus, pause, inSyncTracker.refresh()));
+                new Renew(next.epoch(), next.lease().round(), leased, state.localStatus, pause, inSync));
         if (context.members.peers().isEmpty()) {
             leaseRenewed();
         }
@@ -208,11 +208,13 @@ final class Leader extends Role {
 
     /**
      * Returns the renewal interval. It is shorter while a switchover target catches up, because grants carry the
-     * target's position and clients are blocked in the meantime.
+     * target's position and clients are blocked in the meantime. The same applies while voters store an in-sync set.
      */
     private long renewInterval(LeaderState leadership) {
-        boolean eager = leadership.stage() instanceof Stage.AwaitingSuccessor;
-        return eager ? timing.renewNanos() / 10 : timing.renewNanos();
+        if (leadership.stage() instanceof Stage.AwaitingSuccessor) {
+            return timing.renewNanos() / 10;
+        }
+        return inSyncTracker.isResponseDue() && !leadership.suspended() ? timing.retryNanos() : timing.renewNanos();
     }
 
     void onGrant(NodeId from, Grant grant) {
@@ -222,8 +224,8 @@ final class Leader extends Role {
             if (lease.until() > leadership.lease().until()) {
                 leaseRenewed();
             }
+            inSyncTracker.onGrant(from, grant);
             context.pause.onConfirmed(from, grant.pauseSerial());
-            inSyncTracker.onGrant(from, grant.round());
             if (grant.acceptedEpoch() < grant.epoch()) {
                 resendAccept(from);
             }

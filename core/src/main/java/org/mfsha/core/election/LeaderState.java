@@ -295,7 +295,7 @@ record LeaderState(
                 false,
                 Optional.empty(),
                 peers,
-                progress.afterEpochBump(),
+                progress,
                 PauseState.NONE);
     }
 }

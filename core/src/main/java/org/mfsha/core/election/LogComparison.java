@@ -145,31 +145,41 @@ public final class LogComparison {
         if (local.epoch() < history.epoch()) {
             return withoutLatestEpoch(local, holders);
         }
-        return checkInSync(latestInSync(), local, holders)
+        return checkPosition(latestInSync(), local)
                 .map(reason -> (Verdict) new Verdict.Ineligible(reason, true))
                 .orElseGet(Verdict.Ready::new);
     }
 
     /**
-     * Describes the entries that the previous leader had and that may be missing on all reachable nodes (invariant S9),
-     * or returns empty if there are none.
+     * Describes the entries that the previous leader had long before it failed, and that this node lacks (invariant
+     * S9). Returns empty if there are none. {@link TakeoverProof} covers the later entries.
      */
-    private Optional<String> checkInSync(InSyncSet inSync, Position local, List<Holder> holders) {
+    private Optional<String> checkPosition(InSyncSet inSync, Position local) {
         Position needed = comparable(resolve(inSync.position()));
-        if (needed.epoch() <= history.epoch() && comparable(local).isBehind(needed)) {
-            return Optional.of("the previous leader had reached version " + needed.version()
-                    + " well before it failed, but this node is at version " + local.version()
-                    + remedy(inSync));
-        }
-        boolean isOfLastLog = history.normalise(new Position(inSync.epoch(), 0)).epoch() >= history.epoch();
-        boolean isKnown = isOfLastLog && !inSync.nodes().isEmpty();
-        boolean isReachable = holders.stream()
-                .anyMatch(holder -> inSync.nodes().contains(holder.node())
-                        && !comparable(holder.position()).isBehind(needed));
-        return isKnown && !isReachable
-                ? Optional.of("this node was not in sync with the previous leader: entries after version "
-                        + local.version() + " existed only on " + inSync.names() + remedy(inSync))
+        return needed.epoch() <= history.epoch() && comparable(local).isBehind(needed)
+                ? Optional.of("the previous leader had reached version " + needed.version()
+                        + " well before it failed, but this node is at version " + local.version() + remedy(inSync))
                 : Optional.empty();
+    }
+
+    /** Returns the lineage up to the latest accepted epoch that may have served clients. */
+    Lineage history() {
+        return history;
+    }
+
+    /** Returns whether a node's log is part of the history, and has reached the position of the in-sync set. */
+    boolean belongsToLatestLog(ReplicaStatus status) {
+        Position position = resolve(status.position());
+        return status.metadataId() == localStatus.metadataId()
+                && comparable(position).epoch() == history.epoch()
+                && checkPosition(latestInSync(), position).isEmpty();
+    }
+
+    /** Returns whether the last leader has drained its clients and resigned, and this node has its whole log. */
+    boolean hasDrainedLog() {
+        return resignations.stream()
+                .anyMatch(resignation -> resolve(resignation.end()).epoch() == history.epoch()
+                        && resignation.isLosslessFor(localStatus.position()));
     }
 
     /**

@@ -31,8 +31,8 @@ final class NodeState {
      */
     InSyncSet inSync;
 
-    /** The in-sync set that this node loaded at startup. */
-    final InSyncSet inSyncAtStart;
+    /** The latest in-sync set that the runtime has reported as persisted. */
+    InSyncSet storedInSync = InSyncSet.UNKNOWN;
 
     /** Whether this node, when elected, had every entry that the previous leader had acknowledged to clients. */
     boolean hasAllAcked;
@@ -42,8 +42,6 @@ final class NodeState {
      * {@link #electionTimeoutNanos}.
      */
     int undecidedVotes;
-
-    ColdStart coldStart = ColdStart.NONE;
 
     Failback.Timers failback = Failback.Timers.DISABLED;
     Optional<CampaignState> campaign = Optional.empty();
@@ -61,7 +59,6 @@ final class NodeState {
         boolean obsolete = Generation.of(inSync.epoch())
                 < Generation.of(voterState.accepted().epoch());
         this.inSync = obsolete ? InSyncSet.UNKNOWN : inSync;
-        this.inSyncAtStart = this.inSync;
         this.highestSeen = Math.max(voterState.promised(), voterState.accepted().epoch());
     }
 
@@ -72,22 +69,18 @@ final class NodeState {
         this.localStatus = other.localStatus;
         this.highestSeen = other.highestSeen;
         this.inSync = other.inSync;
-        this.inSyncAtStart = other.inSyncAtStart;
+        this.storedInSync = other.storedInSync;
         this.hasAllAcked = other.hasAllAcked;
         this.undecidedVotes = other.undecidedVotes;
-        this.coldStart = other.coldStart;
         this.failback = other.failback;
         this.campaign = other.campaign;
         this.leadership = other.leadership;
         this.resignationNotice = other.resignationNotice;
     }
 
-    /**
-     * Returns whether the leader issued the in-sync set after this node started, so that the set refers to this
-     * incarnation of the node and not to an earlier one.
-     */
-    boolean isFromThisIncarnation(InSyncSet inSyncSet) {
-        return follower.epoch() == inSyncSet.epoch() && inSyncSet.isNewerThan(inSyncAtStart);
+    /** Returns the serial of the given epoch's latest in-sync set that is on this node's disk, or 0. */
+    long storedSerial(long epoch) {
+        return storedInSync.epoch() == epoch ? storedInSync.serial() : 0;
     }
 
     /**
@@ -132,6 +125,7 @@ final class NodeState {
                 voter.accepted().withKnownEpoch(status.position()),
                 status.metadataId(),
                 status.hot(),
-                status.caughtUp());
+                status.caughtUp(),
+                status.doubt());
     }
 }

@@ -83,6 +83,9 @@ final class PauseControl extends Role {
         if (!pauseState.isRequesting() || pauseState.serial() != serial || now >= pauseState.requestedUntil()) {
             return;
         }
+        if (!context.leader.inSyncTracker.isReadyForPause(voter)) {
+            return;
+        }
         PauseState updated = pauseState.confirmedBy(voter);
         boolean hasQuorum = updated.confirmed().size() >= context.members.quorum();
         set(hasQuorum ? updated.granted() : updated);

@@ -41,7 +41,8 @@ final class Voter extends Role {
         if (!propose.preVote()) {
             context.observeEpoch(propose.epoch());
         }
-        context.send(from, replyTo(from, propose));
+        Message reply = replyTo(from, propose);
+        context.send(from, reply instanceof Promise promise ? promise.inReplyTo(propose) : reply);
     }
 
     private Message replyTo(NodeId from, Propose propose) {
@@ -130,14 +131,7 @@ final class Voter extends Role {
         } else {
             context.follower.onLeaderContact(from, accept.epoch());
         }
-        context.send(
-                from,
-                new Grant(
-                        accept.epoch(),
-                        accept.round(),
-                        accept.epoch(),
-                        state.localStatus,
-                        state.voter.pause().serial()));
+        sendGrant(from, accept.epoch(), accept.round());
     }
 
     void onRenew(NodeId from, Renew renew) {
@@ -168,14 +162,19 @@ final class Voter extends Role {
         if (!context.follower.trackFailingRenewals(renew)) {
             context.follower.onLeaderContact(from, renew.epoch());
         }
+        sendGrant(from, renew.epoch(), renew.round());
+    }
+
+    private void sendGrant(NodeId leader, long epoch, long round) {
         context.send(
-                from,
+                leader,
                 new Grant(
-                        renew.epoch(),
-                        renew.round(),
-                        accepted,
+                        epoch,
+                        round,
+                        state.voter.accepted().epoch(),
                         state.localStatus,
-                        state.voter.pause().serial()));
+                        state.voter.pause().serial(),
+                        Optional.of(state.storedSerial(epoch))));
     }
 
     /** Records a grant, on which a lease for the epoch may be based from now on. */

@@ -54,12 +54,11 @@
  * first stops serving and then announces its final log position. The other nodes then do not wait for its lease to
  * expire.
  *
- * <p><b>In-sync set</b> ({@code InSyncTracker}). With each lease request, the leader lists the standbys that are in
- * sync with it. All voters, including witnesses, persist the list. A node outside the set may replace the leader only
- * after catching up with a node in the set. If a former leader cannot deliver the entries announced in its resignation,
- * the campaigning node continues without them after three failed requests. If the former leader's agent responds and
- * may still be reading its disk, the node also waits for {@code Timing.graceNanos}. Entries that a reachable node
- * reports <em>now</em> are never abandoned.
+ * <p><b>In-sync set</b> ({@code InSyncTracker}, {@code TakeoverProof}). With each lease request, the leader lists the
+ * nodes that have every entry acknowledged to clients. All voters, including witnesses, persist the list. A node may
+ * replace the leader only with the log of a member that has lost no entries. It also fetches the entries that a former
+ * leader has announced in its resignation, but gives up after three failed requests or, if that node responds, after
+ * {@code Timing.graceNanos}. Entries that a reachable node reports <em>now</em> are never abandoned.
  *
  * <p><b>Pause</b> ({@code PauseControl}, {@code Voter}). The operator can disable automatic failover for a limited
  * time. The leader asks the voters to refuse to vote for that time. Once a quorum has persisted the request, the leader

@@ -7,7 +7,6 @@ import java.util.stream.LongStream;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Timing;
-import org.mfsha.core.election.ColdStart;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.election.Coordinator.View;
 import org.mfsha.core.election.ElectionStateMachine;
@@ -83,7 +82,7 @@ public final class ExternalCoordinator implements ElectionStateMachine {
             case Event.Tick _,
                     Event.MasterResponsive _,
                     Event.LeaseShortened _,
-                    Event.SyncStandbysChanged _,
+                    Event.InSyncStored _,
                     Event.HeartbeatReceived _,
                     Event.FailbackConfigured _ -> {}
             case Event.Received(NodeId from, Message message) -> {
@@ -91,6 +90,8 @@ public final class ExternalCoordinator implements ElectionStateMachine {
                     ExternalMessage.of(message).ifPresent(external -> receive(context, from, external));
                 }
             }
+            case Event.SyncStandbysChanged(long epoch, var request) -> // There is no in-sync set to store.
+                context.emit(new Action.AwaitAcks(epoch, request));
             case Event.ColdStarted(long waitNanos) -> context.state.coldStart = new ColdStart(waitNanos);
             case Event.LocalStatusChanged(var status) -> context.leader.onLocalStatus(status);
             case Event.TailFetched(var status) -> {

@@ -23,7 +23,7 @@ sealed interface ExternalMessage {
     /** Decodes a received message, or returns empty if it has no meaning under external election. */
     static Optional<ExternalMessage> of(Message message) {
         return switch (message) {
-            case Message.Propose(long requestId, boolean preVote, ReplicaStatus status) ->
+            case Message.Propose(long requestId, boolean preVote, ReplicaStatus status, var _) ->
                 Optional.of(new StatusRequest(requestId, !preVote, status));
             case Promise promise ->
                 Optional.of(new StatusResponse(

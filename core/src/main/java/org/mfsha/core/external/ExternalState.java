@@ -2,7 +2,6 @@ package org.mfsha.core.external;
 
 import java.util.Optional;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.election.ColdStart;
 import org.mfsha.core.external.ExternalMessage.Announcement;
 import org.mfsha.core.external.Stage.Leading;
 import org.mfsha.core.protocol.Action.VoterState;

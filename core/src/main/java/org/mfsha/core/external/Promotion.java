@@ -5,7 +5,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.election.ColdStart;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.election.LogComparison.Verdict;
 import org.mfsha.core.external.Stage.Idle;

@@ -116,10 +116,15 @@ public sealed interface Action {
     record FailBack(NodeId target) implements Action {}
 
     /**
-     * Reports that a quorum knows the given synchronous standbys. From now on, replies to clients need acknowledgements
-     * from these standbys only.
+     * Reports that a quorum has stored the requested in-sync set. From now on, replies to clients need acknowledgements
+     * from its standbys only.
      */
-    record AwaitAcks(long epoch, Set<NodeId> standbys) implements Action {}
+    record AwaitAcks(long epoch, SyncStandbys request) implements Action {
+        /** Creates the response to a leader's first request. */
+        public AwaitAcks(long epoch, Set<NodeId> standbys) {
+            this(epoch, new SyncStandbys(1, standbys, true));
+        }
+    }
 
     /** Reads the last changelog entries of an mfsmaster that has exited. The result is {@link Event.Salvaged}. */
     record Salvage(long epoch) implements Action {}

@@ -2,7 +2,6 @@ package org.mfsha.core.protocol;
 
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
@@ -28,6 +27,7 @@ public sealed interface Event {
 
     /**
      * The host has lost power or crashed, so this node's log may lack its last entries. Precedes all messages.
+     * Used only with {@code ELECTION = external}; the internal election uses {@link ReplicaStatus#doubt}.
      *
      * @param waitNanos how long to wait for other candidates before a takeover without their entries
      */
@@ -79,17 +79,13 @@ public sealed interface Event {
 
     /**
      * The set of synchronous standbys has changed. From now on, mfsmaster's replies are delayed until these standbys
-     * have all preceding entries. If a standby was removed from the set, all replies are blocked until the core
-     * responds. The core responds with {@link Action.AwaitAcks} once a quorum knows the new set.
-     *
-     * @param standbys the new set; empty if no acknowledgements are required from now on
-     * @param clientAckedBefore the version of the first entry that has not been acknowledged to clients
+     * have all preceding entries. If a standby was removed, all replies are blocked until the core responds with
+     * {@link Action.AwaitAcks}. The runtime repeats the event until then.
      */
-    record SyncStandbysChanged(long epoch, Set<NodeId> standbys, long clientAckedBefore) implements Event {
-        public SyncStandbysChanged {
-            standbys = Set.copyOf(standbys);
-        }
-    }
+    record SyncStandbysChanged(long epoch, SyncStandbys request) implements Event {}
+
+    /** The runtime has fsynced an in-sync set that it has taken from the core's view. */
+    record InSyncStored(InSyncSet inSync) implements Event {}
 
     /** The guard has confirmed the earlier deadline requested by {@link Action.ShortenLease}. */
     record LeaseShortened(long epoch, long serial) implements Event {}

@@ -7,16 +7,15 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
 
 /**
- * The nodes that have all of the leader's changelog entries, or all but the most recent. The leader sends the set with
- * each lease request, and voters persist it. A node outside the set may replace that leader only after catching up with
- * a node in the set. This corresponds to Kafka's in-sync replicas and Patroni's {@code /sync} key.
+ * The nodes that have every entry that the leader has acknowledged to clients. The leader sends the set with each lease
+ * request, and voters persist it. A node may replace that leader only with the log of a member. This corresponds to
+ * Kafka's in-sync replicas and Patroni's {@code /sync} key.
  *
  * @param epoch the epoch of the leader that issued the set; 0 if no leader has issued one
  * @param serial orders the sets that are issued within one epoch
  * @param position the log position that every node in the set has reached
- * @param nodes the nodes in the set, including the leader; empty if they are unknown, in which case only the position
- *     applies
- * @param synchronous whether every node in the set has all entries that the leader has acknowledged to clients
+ * @param nodes the nodes in the set, including the leader; empty if they are unknown
+ * @param synchronous false with {@code SYNCHRONOUS = off}, in which case the standbys may lack the most recent entries
  */
 public record InSyncSet(long epoch, long serial, Position position, List<NodeId> nodes, boolean synchronous) {
     /** The value before any leader has issued a set. */
@@ -47,6 +46,11 @@ public record InSyncSet(long epoch, long serial, Position position, List<NodeId>
     /** Returns whether the node is in the set, or may be because the nodes are unknown. */
     public boolean mayContain(NodeId node) {
         return nodes.isEmpty() || nodes.contains(node);
+    }
+
+    /** Returns whether a node other than the leader has every entry acknowledged to clients. */
+    public boolean hasSynchronousStandby() {
+        return synchronous && nodes.size() > 1;
     }
 
     /** Returns the node names as text, for example "a, b". */

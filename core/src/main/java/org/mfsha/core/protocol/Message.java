@@ -62,9 +62,22 @@ public sealed interface Message {
      *     missed the record
      * @param status the voter's replica status
      * @param pauseSerial the serial of the latest pause update that the voter has persisted
+     * @param storedSerial the serial of this epoch's latest in-sync set that the voter has persisted, or 0; empty if
+     *     the voter does not report it
      */
-    record Grant(long epoch, long round, long acceptedEpoch, ReplicaStatus status, long pauseSerial)
+    record Grant(
+            long epoch,
+            long round,
+            long acceptedEpoch,
+            ReplicaStatus status,
+            long pauseSerial,
+            Optional<Long> storedSerial)
             implements Message {
+        /** Creates a grant from a voter that does not report which in-sync set it has persisted. */
+        public Grant(long epoch, long round, long acceptedEpoch, ReplicaStatus status, long pauseSerial) {
+            this(epoch, round, acceptedEpoch, status, pauseSerial, Optional.empty());
+        }
+
         /** Creates a grant from a voter that has never received a pause update. */
         public Grant(long epoch, long round, long acceptedEpoch, ReplicaStatus status) {
             this(epoch, round, acceptedEpoch, status, 0);
@@ -82,8 +95,14 @@ public sealed interface Message {
      * A candidate's request for a vote or pre-vote for an epoch.
      *
      * @param preVote whether this is a pre-vote, which the voter answers without changing its state
+     * @param afterFence present if all older leases had expired when the request was sent
      */
-    record Propose(long epoch, boolean preVote, ReplicaStatus status) implements Message {}
+    record Propose(long epoch, boolean preVote, ReplicaStatus status, Optional<Boolean> afterFence) implements Message {
+        /** Creates a request that may precede the expiry of an older lease. */
+        public Propose(long epoch, boolean preVote, ReplicaStatus status) {
+            this(epoch, preVote, status, Optional.empty());
+        }
+    }
 
     /**
      * A voter's promise not to grant leases for any epoch below this one.
@@ -95,6 +114,7 @@ public sealed interface Message {
      * @param status the voter's replica status
      * @param inSync the latest in-sync set that the voter knows
      * @param memberSet the members of the accepted epoch
+     * @param afterFence copied from the request, so that a delayed reply is not taken for a final report
      */
     record Promise(
             long epoch,
@@ -104,8 +124,28 @@ public sealed interface Message {
             Optional<Resignation> resignation,
             ReplicaStatus status,
             InSyncSet inSync,
-            MemberSet memberSet)
+            MemberSet memberSet,
+            Optional<Boolean> afterFence)
             implements Message {
+        /** Creates the reply to a request that may precede the expiry of an older lease. */
+        public Promise(
+                long epoch,
+                boolean preVote,
+                LastGrant lastGrant,
+                Lineage accepted,
+                Optional<Resignation> resignation,
+                ReplicaStatus status,
+                InSyncSet inSync,
+                MemberSet memberSet) {
+            this(epoch, preVote, lastGrant, accepted, resignation, status, inSync, memberSet, Optional.empty());
+        }
+
+        /** Returns this promise as the reply to the given request. */
+        public Promise inReplyTo(Propose request) {
+            return new Promise(
+                    epoch, preVote, lastGrant, accepted, resignation, status, inSync, memberSet, request.afterFence());
+        }
+
         /** Creates a promise in a cluster whose membership has never changed. */
         public Promise(
                 long epoch,

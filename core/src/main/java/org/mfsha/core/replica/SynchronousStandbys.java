@@ -7,41 +7,48 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.protocol.SyncStandbys;
 
 /**
  * Selects the leader's synchronous standbys and computes the version up to which replies may be released to clients.
  * Pure and not thread-safe.
  *
  * <p>To add a standby that keeps up, the leader first waits for its acknowledgements and then notifies the core. To
- * remove a standby, the order is reversed: all replies are blocked until the core reports that a quorum knows the new
- * set.
+ * remove a standby, the order is reversed: all replies are blocked until the core reports that a quorum has stored the
+ * new set.
+ *
+ * <p>No other node can replace a leader that is alone. The leader therefore waits longer for its last standby if that
+ * node's agent responds, and holds its first replies for a standby that is about to connect.
  */
 public final class SynchronousStandbys {
-    /**
-     * How often the acknowledgement timeout of a standby that stalls repeatedly is halved. It gets a half of the
-     * timeout, and then a quarter.
-     */
-    private static final int MAX_HALVINGS = 2;
-
-    /** How long a standby must keep up after a stall before it is added again, in acknowledgement timeouts. */
-    private static final double PROBATION_TIMEOUTS = 1.5;
-
-    /** The time without a stall after which a standby gets the full timeout again, in acknowledgement timeouts. */
-    private static final int RESET_TIMEOUTS = 100;
+    /** The part of the acknowledgement timeout for which a standby must keep up after a stall to be added again. */
+    private static final int PROBATION_DIVISOR = 2;
 
     private final long timeoutNanos;
+    private final long longTimeoutNanos;
     private final Map<NodeId, Standby> connected = new HashMap<>();
-    private final Map<NodeId, Stalls> stalls = new HashMap<>();
+
+    /** The time of the last update at which each standby was late. */
+    private final Map<NodeId, Long> stalledAt = new HashMap<>();
+
     private final SlowStandbys slow = new SlowStandbys();
-    private Set<NodeId> hot = Set.of();
+    private Peers peers = new Peers(Set.of(), Set.of(), Set.of());
     private String removalCause = "";
     private Set<NodeId> awaited = Set.of();
 
-    /** The synchronous standbys that the core has reported as known to a quorum. */
+    /** The synchronous standbys that the core has reported as stored by a quorum. */
     private Set<NodeId> agreedStandbys = Set.of();
 
     /** During a removal, the standbys that will remain once the core has responded. */
     private Optional<Set<NodeId>> pendingStandbys = Optional.empty();
+
+    /** The latest request to the core; empty before the first one. */
+    private Optional<SyncStandbys> request = Optional.empty();
+
+    private boolean isRequestAgreed;
+
+    /** Whether this leader holds its first replies for a standby that is about to connect. */
+    private boolean isStarting = true;
 
     private Mode mode;
     private long heldVersion;
@@ -72,34 +79,31 @@ public final class SynchronousStandbys {
     private record Standby(long version, long keptUpAt, boolean hasKeptUp) {}
 
     /**
-     * The recent occasions on which a standby was behind for the full timeout.
+     * What the heartbeats of the other candidates show.
      *
-     * @param keptUpAt the {@link Standby#keptUpAt} during the latest stall, so that this stall is counted only once
-     * @param seenAt the time of the last update at which the standby was still stalled
+     * @param responsive the nodes whose agent responds
+     * @param loaded the responsive nodes that have loaded the metadata, and therefore connect to a new leader at once
+     * @param hot the nodes that could take over now; a slow standby is left out only in favour of such a one
      */
-    private record Stalls(int count, long keptUpAt, long seenAt) {}
-
-    /**
-     * The standbys whose acknowledgements the leader waits for.
-     *
-     * @param standbys the standbys; empty if no acknowledgements are required
-     * @param clientAckedBefore only entries before this version may have been acknowledged to clients
-     */
-    public record Awaited(Set<NodeId> standbys, long clientAckedBefore) {
-        public Awaited {
-            standbys = Set.copyOf(standbys);
+    public record Peers(Set<NodeId> responsive, Set<NodeId> loaded, Set<NodeId> hot) {
+        public Peers {
+            responsive = Set.copyOf(responsive);
+            loaded = Set.copyOf(loaded);
+            hot = Set.copyOf(hot);
         }
     }
 
     /**
-     * Creates an instance with no synchronous standbys.
+     * Creates an instance with no synchronous standbys. Its clock starts at 0.
      *
      * @param timeoutNanos how long a standby may take to acknowledge the leader's entries
+     * @param longTimeoutNanos how long clients may wait for a responsive standby before the leader continues alone
      * @param end the version of the leader's next entry; all earlier entries may have been acknowledged to clients
      */
-    public SynchronousStandbys(Mode mode, long timeoutNanos, long end) {
+    public SynchronousStandbys(Mode mode, long timeoutNanos, long longTimeoutNanos, long end) {
         this.mode = mode;
         this.timeoutNanos = timeoutNanos;
+        this.longTimeoutNanos = longTimeoutNanos;
         this.heldVersion = end;
         this.end = end;
         this.releaseLimit = computeReleaseLimit();
@@ -126,9 +130,9 @@ public final class SynchronousStandbys {
         releaseLimit = computeReleaseLimit();
     }
 
-    /** Sets the standbys that could take over now. A slow standby is left out only in favour of such a one. */
-    public void setHot(Set<NodeId> standbys) {
-        hot = Set.copyOf(standbys);
+    /** Sets the state of the other candidates for the next {@link #update}. */
+    public void setPeers(Peers latest) {
+        peers = latest;
     }
 
     /** Records that a standby no longer sends acknowledgements. */
@@ -154,7 +158,8 @@ public final class SynchronousStandbys {
     }
 
     private long computeReleaseLimit() {
-        if (pendingStandbys.isPresent() || (awaited.isEmpty() && mode == Mode.STRICT)) {
+        if (pendingStandbys.isPresent()
+                || (awaited.isEmpty() && (mode == Mode.STRICT || (mode == Mode.ON && isStarting)))) {
             return heldVersion;
         }
         return awaited.stream()
@@ -165,11 +170,14 @@ public final class SynchronousStandbys {
                 .orElse(Long.MAX_VALUE);
     }
 
-    /**
-     * Returns whether synchronous replication is off, no acknowledgements are awaited, and the core has confirmed this.
-     */
+    /** Returns whether acknowledgements are needed: the mode is not off, or a standby is still awaited. */
+    public boolean needsAcks() {
+        return mode != Mode.OFF || !awaited.isEmpty();
+    }
+
+    /** Returns whether synchronous replication is off, and the core has confirmed this. */
     public boolean isDisabled() {
-        return mode == Mode.OFF && awaited.isEmpty() && agreedStandbys.isEmpty() && pendingStandbys.isEmpty();
+        return !needsAcks() && isRequestAgreed && !request.orElseThrow().synchronous();
     }
 
     /**
@@ -181,15 +189,15 @@ public final class SynchronousStandbys {
     }
 
     /**
-     * Re-evaluates which standbys keep up. Must be called every few tens of milliseconds, and whenever a standby has
-     * disconnected.
+     * Re-evaluates which standbys keep up. Must be called every few tens of milliseconds while mfsmaster is working. A
+     * leader that cannot reply to clients gains nothing from removing a standby, which may have to replace it.
      *
      * @param newEnd the current version of the leader's next entry
      * @param candidates the nodes that may be synchronous standbys, that is, the other candidates
-     * @return the set to pass to the core in {@link org.mfsha.core.protocol.Event.SyncStandbysChanged}; it is returned
-     *     repeatedly until the core responds
+     * @return the request to pass to the core in {@link org.mfsha.core.protocol.Event.SyncStandbysChanged}; it is
+     *     returned repeatedly until the core responds
      */
-    public Optional<Awaited> update(long newEnd, long now, Set<NodeId> candidates) {
+    public Optional<SyncStandbys> update(long newEnd, long now, Set<NodeId> candidates) {
         connected.replaceAll(
                 (_, standby) -> standby.version() >= end ? new Standby(standby.version(), now, true) : standby);
         recordStalls(now);
@@ -217,13 +225,32 @@ public final class SynchronousStandbys {
                 heldVersion = clientAckedUpTo(end);
                 awaited = Set.copyOf(desired);
             }
+            isStarting &= mode != Mode.OFF
+                    && awaited.isEmpty()
+                    && now < longTimeoutNanos
+                    && peers.loaded().stream().anyMatch(candidates::contains);
             releaseLimit = computeReleaseLimit();
         }
-        boolean mustNotify =
-                pendingStandbys.isPresent() || (!agreedStandbys.equals(awaited) && releaseLimit() >= heldVersion);
-        return mustNotify
-                ? Optional.of(new Awaited(pendingStandbys.orElse(awaited), clientAckedUpTo(end)))
-                : Optional.empty();
+        return nextRequest();
+    }
+
+    private Optional<SyncStandbys> nextRequest() {
+        boolean isCatchingUp = !agreedStandbys.containsAll(awaited)
+                && (releaseLimit < heldVersion || !connected.keySet().containsAll(awaited));
+        if (isStarting || (pendingStandbys.isEmpty() && isCatchingUp)) {
+            return Optional.empty();
+        }
+        Set<NodeId> standbys = pendingStandbys.orElse(awaited);
+        boolean synchronous = mode != Mode.OFF || !standbys.isEmpty();
+        boolean isCurrent = request.filter(
+                        last -> last.standbys().equals(standbys) && last.synchronous() == synchronous)
+                .isPresent();
+        if (!isCurrent) {
+            request = Optional.of(
+                    new SyncStandbys(request.map(SyncStandbys::serial).orElse(0L) + 1, standbys, synchronous));
+            isRequestAgreed = false;
+        }
+        return isRequestAgreed && pendingStandbys.isEmpty() ? Optional.empty() : request;
     }
 
     /**
@@ -235,33 +262,35 @@ public final class SynchronousStandbys {
     }
 
     private void recordStalls(long now) {
-        stalls.values().removeIf(recent -> now - recent.seenAt() >= RESET_TIMEOUTS * timeoutNanos);
         connected.forEach((node, standby) -> {
-            if (standby.hasKeptUp() && now - standby.keptUpAt() >= timeoutNanos) {
-                stalls.merge(
-                        node,
-                        new Stalls(1, standby.keptUpAt(), now),
-                        (earlier, latest) -> new Stalls(
-                                earlier.count() + (earlier.keptUpAt() == latest.keptUpAt() ? 0 : 1),
-                                latest.keptUpAt(),
-                                now));
+            if (standby.hasKeptUp() && isLate(node, now)) {
+                stalledAt.put(node, now);
             }
         });
     }
 
-    /**
-     * Returns whether a standby has been behind for longer than its timeout. A standby that has stalled recently gets a
-     * shorter timeout, so that clients hardly notice its next stall. Excluding it for a long time instead would leave
-     * new changes on the leader only.
-     */
     private boolean isLate(NodeId standby, long now) {
-        int halvings =
-                stalls.containsKey(standby) ? Math.min(stalls.get(standby).count(), MAX_HALVINGS) : 0;
-        return connected.containsKey(standby) && now - connected.get(standby).keptUpAt() >= timeoutNanos >> halvings;
+        return isBehindFor(standby, timeoutNanos, now);
+    }
+
+    private boolean isBehindFor(NodeId standby, long nanos, long now) {
+        return connected.containsKey(standby) && now - connected.get(standby).keptUpAt() >= nanos;
     }
 
     private boolean isOnProbation(NodeId standby, long now) {
-        return stalls.containsKey(standby) && now - stalls.get(standby).seenAt() < PROBATION_TIMEOUTS * timeoutNanos;
+        return mode == Mode.ON
+                && !awaited.contains(standby)
+                && stalledAt.containsKey(standby)
+                && now - stalledAt.get(standby) < timeoutNanos / PROBATION_DIVISOR;
+    }
+
+    /** Returns whether the leader keeps waiting for a late standby, because it would otherwise be alone. */
+    private boolean isWorthWaitingFor(NodeId standby, long now) {
+        return mode == Mode.STRICT
+                || (mode == Mode.ON
+                        && connected.containsKey(standby)
+                        && peers.responsive().contains(standby)
+                        && !isBehindFor(standby, longTimeoutNanos, now));
     }
 
     private String describeRemoval(NodeId standby, long now, Set<NodeId> candidates) {
@@ -289,17 +318,17 @@ public final class SynchronousStandbys {
         Set<NodeId> desired = new HashSet<>();
         if (mode != Mode.OFF) {
             connected.keySet().forEach(node -> {
-                if (!isLate(node, now) && (mode == Mode.STRICT || !isOnProbation(node, now))) {
+                if (!isLate(node, now) && !isOnProbation(node, now)) {
                     desired.add(node);
                 }
             });
         }
-        if (mode == Mode.STRICT && desired.isEmpty()) {
-            desired.addAll(awaited);
+        if (desired.isEmpty()) {
+            awaited.stream().filter(node -> isWorthWaitingFor(node, now)).forEach(desired::add);
         }
         desired.retainAll(candidates);
         if (desired.stream()
-                .anyMatch(node -> agreedStandbys.contains(node) && hot.contains(node) && !isOutpaced(node))) {
+                .anyMatch(node -> agreedStandbys.contains(node) && peers.hot().contains(node) && !isOutpaced(node))) {
             desired.removeIf(this::isOutpaced);
         }
         return desired;
@@ -316,13 +345,18 @@ public final class SynchronousStandbys {
                 : Optional.empty();
     }
 
-    /** Handles the core's response that a quorum knows the given set of synchronous standbys. */
-    public void onAgreed(Set<NodeId> standbys) {
+    /** Handles the core's response that a quorum has stored the in-sync set of a request. */
+    public void onAgreed(SyncStandbys agreed) {
+        if (!request.equals(Optional.of(agreed))) {
+            return;
+        }
+        isRequestAgreed = true;
+        Set<NodeId> standbys = agreed.standbys();
         if (pendingStandbys.filter(standbys::equals).isPresent()) {
             awaited = standbys;
             pendingStandbys = Optional.empty();
         }
-        if (pendingStandbys.isEmpty() && awaited.equals(standbys)) {
+        if (pendingStandbys.isEmpty()) {
             agreedStandbys = standbys;
         }
         releaseLimit = computeReleaseLimit();

@@ -1,5 +1,6 @@
 package org.mfsha.core.election;
 
+import java.util.Optional;
 import org.mfsha.core.election.NormalizedState.NodeSettings;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Message;
@@ -65,13 +66,14 @@ final class ActionNormalizer {
                         lineage,
                         ReplicaStatus.EMPTY,
                         memberSet);
-            case Grant(long messageEpoch, long messageRound, long accepted, var status, long pause) ->
+            case Grant(long messageEpoch, long messageRound, long accepted, var status, long pause, var stored) ->
                 new Grant(
                         messageEpoch,
                         messageRound,
                         accepted,
                         settings.tracksPeers() ? status : ReplicaStatus.EMPTY,
-                        pause);
+                        pause,
+                        settings.tracksInSync() ? stored : Optional.of(0L));
             case Promise(
                     long messageEpoch,
                     boolean preVote,
@@ -80,7 +82,8 @@ final class ActionNormalizer {
                     var resignation,
                     var status,
                     var inSync,
-                    var memberSet) ->
+                    var memberSet,
+                    var afterFence) ->
                 new Promise(
                         messageEpoch,
                         preVote,
@@ -93,7 +96,8 @@ final class ActionNormalizer {
                         resignation,
                         status,
                         settings.normalize(inSync),
-                        memberSet);
+                        memberSet,
+                        afterFence);
             case Paused(long messageEpoch, long promised, long remaining, var status) ->
                 new Paused(
                         messageEpoch,

@@ -1,6 +1,9 @@
 package org.mfsha.core.election;
 
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
+import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;
@@ -34,7 +37,13 @@ public enum Flaw {
                                     instanceof
                                     Event.Received(
                                             var from,
-                                            Grant(long epoch, long _, long accepted, var status, long pause))
+                                            Grant(
+                                                    long epoch,
+                                                    long _,
+                                                    long accepted,
+                                                    var status,
+                                                    long pause,
+                                                    var stored))
                             && state.leadership
                                     .filter(leadership -> leadership.epoch() == epoch)
                                     .isPresent()
@@ -45,7 +54,8 @@ public enum Flaw {
                                     state.leadership.orElseThrow().lease().round(),
                                     accepted,
                                     status,
-                                    pause))
+                                    pause,
+                                    stored))
                     : event;
         }
     },
@@ -81,7 +91,7 @@ public enum Flaw {
     EPOCH_PROMISED_TWICE {
         @Override
         Event intercept(NodeState state, Event event) {
-            if (event instanceof Event.Received(var from, Propose(long epoch, boolean _, var _))
+            if (event instanceof Event.Received(var from, Propose(long epoch, boolean _, var _, var _))
                     && epoch == state.voter.promised()) {
                 state.voter = state.voter.promisingTo(from);
             }
@@ -114,7 +124,7 @@ public enum Flaw {
     PRE_VOTE_COUNTS_AS_PROMISE {
         @Override
         Event intercept(NodeState state, Event event) {
-            return event instanceof Event.Received(var from, Propose(long epoch, boolean _, var status))
+            return event instanceof Event.Received(var from, Propose(long epoch, boolean _, var status, var _))
                     ? new Event.Received(from, new Propose(epoch, true, status))
                     : super.intercept(state, event);
         }
@@ -206,16 +216,33 @@ public enum Flaw {
         }
     },
 
-    /** A voter does not retain the leader's in-sync set. */
+    /** A voter assumes that every candidate is in the leader's in-sync set. */
     IN_SYNC_SET_LOST {
         @Override
         Event intercept(NodeState state, Event event) {
             if (state.leadership.isEmpty()) {
-                state.inSync = InSyncSet.UNKNOWN;
+                state.inSync = withAllNodes(state.inSync);
             }
             return event;
         }
     },
+
+    /** Voters assume that a standby stays in sync during a pause, although the leader may continue without it. */
+    IN_SYNC_DURING_PAUSE {
+        @Override
+        Event intercept(NodeState state, Event event) {
+            if (state.leadership.isEmpty() && state.voter.pause().durationNanos() > 0) {
+                state.inSync = withAllNodes(state.inSync);
+            }
+            return event;
+        }
+    },
+
+    /** A voter reports the removal of the last standby as stored, although it is not on its disk yet. */
+    IN_SYNC_SET_CONFIRMED_TOO_EARLY,
+
+    /** A node that has lost power reports its log as if it had not. */
+    POWER_FAILURE_HIDDEN,
 
     /**
      * The leader acknowledges entries that a synchronous standby lacks before a quorum knows that this standby is no
@@ -247,6 +274,11 @@ public enum Flaw {
 
     /** Applies this flaw to the state that a node has just loaded from disk. */
     void onStart(NodeState state) {}
+
+    private static InSyncSet withAllNodes(InSyncSet inSync) {
+        List<NodeId> all = Stream.of("a", "b", "c").map(NodeId::new).toList();
+        return new InSyncSet(inSync.epoch(), inSync.serial(), inSync.position(), all, inSync.synchronous());
+    }
 
     private static VotingState with(VotingState voter, VoterState voterState) {
         return new VotingState(

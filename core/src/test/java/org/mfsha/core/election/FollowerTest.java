@@ -62,7 +62,8 @@ final class FollowerTest {
         assertThat(w.receive(A, accept).actions()).contains(new Action.Follow(A, SECOND_OF_A));
         assertThat(w.view().highestSeen()).isEqualTo(2);
         assertThat(w.runFor(400).receive(A, accept).actions())
-                .containsExactly(new Action.Send(A, new Message.Grant(2, 1, 2, ReplicaStatus.EMPTY)));
+                .containsExactly(
+                        new Action.Send(A, new Message.Grant(2, 1, 2, ReplicaStatus.EMPTY, 0, Optional.of(0L))));
         assertThat(w.runFor(400).view().leader()).contains(A);
         assertThat(w.receive(A, new Message.Renew(2, 2, cold(2, 200))).emitted(Action.Follow.class))
                 .isFalse();

@@ -26,12 +26,13 @@ import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.Message.Renew;
 import org.mfsha.core.protocol.Pause;
 import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.protocol.SyncStandbys;
 
-/** Tests which standbys the leader includes in its in-sync set. Node a is the leader, b a standby and w a witness. */
+/** Tests the in-sync set with {@code SYNCHRONOUS = off}. Node a is the leader, b a standby and w a witness. */
 final class InSyncTest {
     private static final int ROUND_MILLIS = 100;
 
-    private final ScriptedNode a = ScriptedNode.servingA();
+    private final ScriptedNode a = ScriptedNode.servingA().requesting(new SyncStandbys(1, Set.of(), false));
     private long version = 101;
     private Renew latestRenew;
 
@@ -92,32 +93,6 @@ final class InSyncTest {
     }
 
     @Test
-    void leaderWhoseLeaseIsRenewedOnlyBrieflyStillAnnouncesItsSynchronousStandbys() {
-        runRounds(20, 10, 0, true);
-        a.on(new Event.SyncStandbysChanged(1, Set.of(B), 0));
-        a.receive(W, new Grant(1, a.sent(Renew.class).getLast().round(), 1, ReplicaStatus.EMPTY));
-        a.runFor(2_000).on(new Event.SyncStandbysChanged(1, Set.of(), version));
-
-        for (int i = 0; i < 2; i++) {
-            long round = a.sent(Renew.class).getLast().round();
-            a.runFor(440).receive(W, new Grant(1, round, 1, ReplicaStatus.EMPTY));
-        }
-
-        assertThat(a.actions()).contains(new Action.AwaitAcks(1, Set.of()));
-    }
-
-    @Test
-    void setBecomesSynchronousAgainWhenExpiredLeaseCancelsPauseRequest() {
-        runRounds(20, 10, 0, true);
-        a.on(new Event.SyncStandbysChanged(1, Set.of(B), 0));
-        a.on(new Event.PauseRequested(60_000_000_000L, "test"));
-        assertThat(a.sent(Renew.class).getLast().inSync().synchronous()).isFalse();
-
-        assertThat(a.runFor(1_000).sent(Renew.class).getLast().inSync().synchronous())
-                .isTrue();
-    }
-
-    @Test
     void standbyInMaintenanceModeRejoinsAfterCatchingUp() {
         runRounds(20, 10, 0, true);
         assertThat(runRounds(10, 10, 0, false)).containsExactly(A);
@@ -140,7 +115,8 @@ final class InSyncTest {
         restarted
                 .runFor(ScriptedNode.TIMING.retryNanos() / 1_000_000)
                 .receive(W, new Grant(2, 1, 2, ReplicaStatus.EMPTY))
-                .on(new Event.MasterListening(2));
+                .on(new Event.MasterListening(2))
+                .on(new Event.SyncStandbysChanged(2, new SyncStandbys(1, Set.of(), false)));
         assertThat(restarted
                         .runFor(ROUND_MILLIS)
                         .sent(Renew.class)

@@ -9,6 +9,7 @@ import java.util.Optional;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Timing;
+import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;
@@ -41,8 +42,9 @@ public final class NormalizedState {
      */
     public record NodeSettings(
             Membership members, Timing timing, boolean tracksPeers, boolean tracksInSync, Flaw flaw) {
+        /** Without synchronous replication, the set always allows every candidate to take over. */
         InSyncSet normalize(InSyncSet inSync) {
-            return tracksInSync ? inSync : InSyncSet.UNKNOWN;
+            return tracksInSync ? inSync : new InSyncSet(Integer.MAX_VALUE, 0, Position.NONE, members.candidates());
         }
     }
 
@@ -193,6 +195,11 @@ public final class NormalizedState {
     /** Returns the latest in-sync set known to the node. */
     public InSyncSet inSync() {
         return state.inSync;
+    }
+
+    /** Returns whether the node knows that its latest in-sync set is on its disk. */
+    public boolean hasStoredInSync() {
+        return state.storedInSync.equals(state.inSync);
     }
 
     private static List<Object> fieldValues(NodeState state) {

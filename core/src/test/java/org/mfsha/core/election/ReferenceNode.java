@@ -20,6 +20,7 @@ public final class ReferenceNode {
     public ReferenceNode(NodeSettings settings, VoterState voterState, long now) {
         this.settings = settings;
         this.state = new NodeState(voterState, InSyncSet.UNKNOWN, now);
+        state.inSync = settings.normalize(state.inSync);
         this.now = now;
     }
 

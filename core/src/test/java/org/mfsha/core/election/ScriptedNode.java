@@ -14,9 +14,11 @@ import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.Message.LastGrant;
 import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.protocol.SyncStandbys;
 
 /**
  * Drives a single {@link Coordinator} step by step and captures the actions of the latest step. By default, the cluster
@@ -39,7 +41,7 @@ final class ScriptedNode {
     }
 
     ScriptedNode(Membership members, VoterState voterState) {
-        node = new Coordinator(members, TIMING, voterState, now);
+        node = new Coordinator(members, TIMING, voterState, bothInSync(voterState.accepted()), now);
     }
 
     static Lineage lineage(EpochRecord... records) {
@@ -119,7 +121,27 @@ final class ScriptedNode {
                         new LastGrant(grantedEpoch, ageMillis * MILLI),
                         accepted,
                         Optional.empty(),
-                        status));
+                        status,
+                        bothInSync(accepted)));
+    }
+
+    /** Returns the oldest in-sync set of the lineage's epoch, with which both a and b may take over. */
+    static InSyncSet bothInSync(Lineage accepted) {
+        return accepted.epoch() == 0
+                ? InSyncSet.UNKNOWN
+                : new InSyncSet(accepted.epoch(), 0, Position.NONE, List.of(A, B));
+    }
+
+    /** Requests synchronous standbys, and reports the resulting set as stored on this node. */
+    ScriptedNode requesting(SyncStandbys request) {
+        List<Action> requested = on(new Event.SyncStandbysChanged(1, request)).actions();
+        actions =
+                Stream.concat(requested.stream(), storing().actions().stream()).toList();
+        return this;
+    }
+
+    ScriptedNode storing() {
+        return on(new Event.InSyncStored(view().inSync()));
     }
 
     Coordinator.View view() {

@@ -4,7 +4,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Timing;
@@ -13,7 +12,6 @@ import org.mfsha.core.election.CampaignState.Stage.CatchUp;
 import org.mfsha.core.election.CampaignState.Stage.PreVote;
 import org.mfsha.core.election.CampaignState.TimedPromise;
 import org.mfsha.core.election.InSyncTracker.Progress;
-import org.mfsha.core.election.InSyncTracker.SyncStandbyUpdate;
 import org.mfsha.core.election.NormalizedState.NodeSettings;
 import org.mfsha.core.protocol.Message.LastGrant;
 import org.mfsha.core.protocol.Message.Promise;
@@ -162,7 +160,8 @@ final class StateNormalizer {
                 promise.resignation(),
                 promise.status(),
                 settings.normalize(promise.inSync()),
-                promise.memberSet());
+                promise.memberSet(),
+                promise.afterFence());
         return new TimedPromise(normalized, shift(grantedAt, fenceNanos(timing)));
     }
 
@@ -205,24 +204,24 @@ final class StateNormalizer {
                 leadership.needsEpochBump(),
                 leadership.pendingMembership(),
                 settings.tracksPeers() ? leadership.peers() : Map.of(),
-                settings.tracksInSync()
-                        ? normalize(leadership.progress(), leadership.lease().round())
-                        : Progress.NONE,
+                settings.tracksInSync() ? normalize(leadership.progress()) : Progress.NONE,
                 normalize(leadership.pauseState()));
     }
 
-    /** Drops the time of the last position sample, because the search never reaches {@code Timing.lagNanos}. */
-    private static Progress normalize(Progress progress, long firstRound) {
-        SyncStandbyUpdate update = progress.syncStandbys();
-        Set<Long> rounds = update.rounds().stream()
-                .map(round -> round - firstRound)
-                .filter(round -> round >= -MAX_ROUND_AGE)
-                .collect(Collectors.toUnmodifiableSet());
+    /**
+     * Drops the time of the last position sample, because the search never reaches {@code Timing.lagNanos}. Drops the
+     * round that first carried the set, because all voters report what they have stored.
+     */
+    private Progress normalize(Progress progress) {
+        Announcement current = progress.announcement();
+        var storage = new Announcement.Storage(
+                current.storage().firstSerial(), 0, current.storage().voters());
+        long requestedAt = current.isAnnounced() ? 0 : shift(current.requestedAt(), timing.leaseNanos());
         return new Progress(
                 progress.older(),
                 progress.newer(),
                 NormalizedState.NOW,
-                new SyncStandbyUpdate(update.standbys(), rounds, update.receivedBy(), update.isAgreed()));
+                new Announcement(current.requested(), requestedAt, current.announced(), storage, current.isAnswered()));
     }
 
     private Lease normalize(Lease lease) {

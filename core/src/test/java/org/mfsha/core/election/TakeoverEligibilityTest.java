@@ -125,24 +125,6 @@ final class TakeoverEligibilityTest {
         assertThat(cluster.start()).map(ThreeNodeCluster.Start::complete).contains(false);
     }
 
-    @Test
-    void syncStandbyTakesOverWithCompleteLogUnlessItHasRestarted() {
-        var inSync = new InSyncSet(1, 1, new Position(1, 9_000_000), List.of(A, B), true);
-        ThreeNodeCluster cluster =
-                new ThreeNodeCluster().with(B, 1, ONE, hot(1, 9_000_000)).with(W, 1, ONE, ReplicaStatus.EMPTY);
-        cluster.receivedRenewal(W, A, inSync).receivedRenewal(B, A, inSync);
-        assertThat(cluster.run(ONE_MINUTE).start())
-                .map(ThreeNodeCluster.Start::complete)
-                .contains(true);
-
-        ThreeNodeCluster restarted =
-                new ThreeNodeCluster().with(B, 1, ONE, hot(1, 9_000_000)).with(W, 1, ONE, ReplicaStatus.EMPTY);
-        restarted.receivedRenewal(W, A, inSync);
-        assertThat(restarted.run(ONE_MINUTE).start())
-                .map(ThreeNodeCluster.Start::complete)
-                .contains(false);
-    }
-
     /**
      * The node has all entries up to the switchover, but a later epoch has served since, and no reachable node knows
      * where it ended.
@@ -267,7 +249,10 @@ final class TakeoverEligibilityTest {
     }
 
     private static ThreeNodeCluster withEpochAcceptedOnlyByWitness(ReplicaStatus leaderStatus) {
-        return new ThreeNodeCluster().with(A, 2, ONE, leaderStatus).with(W, 2, TWO, ReplicaStatus.EMPTY);
+        return new ThreeNodeCluster()
+                .withStored(ScriptedNode.bothInSync(ONE))
+                .with(A, 2, ONE, leaderStatus)
+                .with(W, 2, TWO, ReplicaStatus.EMPTY);
     }
 
     @Test

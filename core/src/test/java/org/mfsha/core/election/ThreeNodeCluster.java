@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
@@ -34,6 +35,7 @@ final class ThreeNodeCluster {
     private final Map<NodeId, Boolean> servesFetches = new HashMap<>();
     private final Queue<QueuedEvent> pendingEvents = new ArrayDeque<>();
     private Optional<Start> start = Optional.empty();
+    private Function<Lineage, InSyncSet> inSync = ScriptedNode::bothInSync;
     private long now;
     private int fetches;
     private long fetchTimeout;
@@ -47,7 +49,10 @@ final class ThreeNodeCluster {
     /** Adds a node with the given voter state. Its replica status is a function of the time in milliseconds. */
     ThreeNodeCluster with(NodeId node, long promised, Lineage accepted, LongFunction<ReplicaStatus> status) {
         var members = new Membership(node, List.of(ScriptedNode.A, ScriptedNode.B), List.of(ScriptedNode.W));
-        nodes.put(node, new Coordinator(members, ScriptedNode.TIMING, new VoterState(promised, accepted), now));
+        nodes.put(
+                node,
+                new Coordinator(
+                        members, ScriptedNode.TIMING, new VoterState(promised, accepted), inSync.apply(accepted), now));
         statuses.put(node, status);
         return this;
     }
@@ -71,9 +76,9 @@ final class ThreeNodeCluster {
         return this;
     }
 
-    /** Notifies a node that its host had lost power, and that it should wait for 30 s. */
-    ThreeNodeCluster coldStarted(NodeId node) {
-        nodes.get(node).handle(new Event.ColdStarted(30_000 * MILLI), now);
+    /** Sets the in-sync set on the disks of the nodes that are added later. By default, it contains a and b. */
+    ThreeNodeCluster withStored(InSyncSet stored) {
+        inSync = _ -> stored;
         return this;
     }
 
@@ -145,7 +150,8 @@ final class ThreeNodeCluster {
         fetches++;
         if (servesFetches.getOrDefault(from, false)) {
             ReplicaStatus complete = new ReplicaStatus(
-                    upTo, statuses.get(node).apply(now / MILLI).metadataId(), true);
+                            upTo, statuses.get(node).apply(now / MILLI).metadataId(), true)
+                    .withDoubt(statuses.get(node).apply(now / MILLI).doubt());
             statuses.put(node, _ -> complete);
             pendingEvents.add(new QueuedEvent(node, new Event.TailFetched(complete)));
         } else {

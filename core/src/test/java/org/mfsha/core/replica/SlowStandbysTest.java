@@ -18,18 +18,18 @@ final class SlowStandbysTest {
     private static final NodeId B = new NodeId("b");
     private static final NodeId C = new NodeId("c");
 
-    private final SynchronousStandbys sync = new SynchronousStandbys(Mode.ON, 700 * MILLI, 0);
+    private final SynchronousStandbys sync = new SynchronousStandbys(Mode.ON, 700 * MILLI, 3_000 * MILLI, 0);
     private long now;
 
     SlowStandbysTest() {
-        sync.setHot(Set.of(B, C));
+        sync.setPeers(new SynchronousStandbys.Peers(Set.of(), Set.of(), Set.of(B, C)));
     }
 
     private void run(long duration, Map<NodeId, Integer> delayMillis) {
         for (long end = now + duration; now < end; ) {
             now += STEP;
             delayMillis.forEach((standby, delay) -> sync.onAck(standby, now / MILLI - delay, now));
-            sync.update(now / MILLI, now, Set.of(B, C)).ifPresent(awaited -> sync.onAgreed(awaited.standbys()));
+            sync.update(now / MILLI, now, Set.of(B, C)).ifPresent(sync::onAgreed);
         }
     }
 
@@ -79,7 +79,7 @@ final class SlowStandbysTest {
 
     @Test
     void keepsTheSlowStandbyWhileTheFastOneCannotTakeOver() {
-        sync.setHot(Set.of(B));
+        sync.setPeers(new SynchronousStandbys.Peers(Set.of(), Set.of(), Set.of(B)));
         run(DETECTION, Map.of(B, 20, C, 1));
         assertThat(sync.synchronous()).containsExactlyInAnyOrder(B, C);
     }

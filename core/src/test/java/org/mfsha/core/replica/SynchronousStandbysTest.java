@@ -6,32 +6,66 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.replica.SynchronousStandbys.Awaited;
+import org.mfsha.core.protocol.SyncStandbys;
 import org.mfsha.core.replica.SynchronousStandbys.Mode;
+import org.mfsha.core.replica.SynchronousStandbys.Peers;
 
 /** Tests the selection of synchronous standbys on a leader whose next entry initially has version 100. */
 final class SynchronousStandbysTest {
     private static final long TIMEOUT = 700;
+    private static final long LONG_TIMEOUT = 3_000;
     private static final NodeId B = new NodeId("b");
     private static final NodeId C = new NodeId("c");
+    private static final SyncStandbys ALONE = new SyncStandbys(2, Set.of(), true);
+    private static final SyncStandbys ONLY_B = new SyncStandbys(2, Set.of(B), true);
 
     private static SynchronousStandbys synchronousWith(Mode mode, NodeId... standbys) {
-        var sync = new SynchronousStandbys(mode, TIMEOUT, 100);
+        var sync = new SynchronousStandbys(mode, TIMEOUT, LONG_TIMEOUT, 100);
         for (NodeId standby : standbys) {
             sync.onAck(standby, 100, 0);
         }
-        assertThat(sync.update(100, 50, Set.of(B, C))).contains(new Awaited(Set.of(standbys), 100));
-        sync.onAgreed(Set.of(standbys));
+        sync.onAgreed(sync.update(100, 50, Set.of(B, C)).orElseThrow());
         assertThat(sync.synchronous()).containsExactlyInAnyOrder(standbys);
         return sync;
     }
 
+    /** Returns a leader that has decided to serve alone. */
+    private static SynchronousStandbys alone() {
+        var sync = new SynchronousStandbys(Mode.ON, TIMEOUT, LONG_TIMEOUT, 100);
+        sync.onAgreed(sync.update(100, 0, Set.of(B, C)).orElseThrow());
+        return sync;
+    }
+
+    private static Peers responsive(NodeId... nodes) {
+        return new Peers(Set.of(nodes), Set.of(nodes), Set.of());
+    }
+
     @Test
-    void releasesAllRepliesWhileNoStandbyKeepsUp() {
-        var sync = new SynchronousStandbys(Mode.ON, TIMEOUT, 100);
-        assertThat(sync.releaseLimit()).isEqualTo(Long.MAX_VALUE);
+    void newLeaderWithoutLoadedStandbyReleasesRepliesWithoutWaitingForQuorum() {
+        var sync = new SynchronousStandbys(Mode.ON, TIMEOUT, LONG_TIMEOUT, 100);
         sync.onAck(B, 10, 0);
-        assertThat(sync.update(200, 50, Set.of(B, C))).isEmpty();
+        assertThat(sync.update(200, 0, Set.of(B, C))).contains(new SyncStandbys(1, Set.of(), true));
+        assertThat(sync.releaseLimit()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
+    void newLeaderHoldsRepliesUntilLoadedStandbyHasThem() {
+        var sync = new SynchronousStandbys(Mode.ON, TIMEOUT, LONG_TIMEOUT, 100);
+        sync.setPeers(responsive(B));
+        assertThat(sync.update(120, 1_000, Set.of(B, C))).isEmpty();
+        assertThat(sync.releaseLimit()).isEqualTo(100);
+        sync.onAck(B, 120, 1_010);
+        assertThat(sync.update(130, 1_050, Set.of(B, C)).map(SyncStandbys::standbys))
+                .contains(Set.of(B));
+        assertThat(sync.releaseLimit()).isEqualTo(120);
+    }
+
+    @Test
+    void newLeaderContinuesAloneIfLoadedStandbyDoesNotConnectInTime() {
+        var sync = new SynchronousStandbys(Mode.ON, TIMEOUT, LONG_TIMEOUT, 100);
+        sync.setPeers(responsive(B));
+        assertThat(sync.update(120, LONG_TIMEOUT, Set.of(B, C)).map(SyncStandbys::standbys))
+                .contains(Set.of());
         assertThat(sync.releaseLimit()).isEqualTo(Long.MAX_VALUE);
     }
 
@@ -51,24 +85,25 @@ final class SynchronousStandbysTest {
      */
     @Test
     void announcesStandbyOnlyOnceItHasAllClientAckedEntries() {
-        var sync = new SynchronousStandbys(Mode.ON, TIMEOUT, 100);
+        var sync = alone();
         sync.onAck(B, 100, 0);
         assertThat(sync.update(150, 50, Set.of(B, C))).isEmpty();
         assertThat(sync.releaseLimit()).isEqualTo(100);
         sync.onAck(B, 150, 60);
-        assertThat(sync.update(170, 100, Set.of(B, C)).map(Awaited::standbys)).contains(Set.of(B));
+        assertThat(sync.update(170, 100, Set.of(B, C)).map(SyncStandbys::standbys))
+                .contains(Set.of(B));
     }
 
     @Test
     void blocksRepliesFromStandbyTimeoutUntilQuorumKnowsNewSet() {
         var sync = synchronousWith(Mode.ON, B);
         assertThat(sync.update(120, 100, Set.of(B, C))).isEmpty();
-        assertThat(sync.update(130, 100 + TIMEOUT, Set.of(B, C))).contains(new Awaited(Set.of(), 100));
+        assertThat(sync.update(130, 100 + TIMEOUT, Set.of(B, C))).contains(ALONE);
         sync.onAck(B, 130, 101 + TIMEOUT);
         assertThat(sync.releaseLimit()).isEqualTo(100);
-        assertThat(sync.update(130, 150 + TIMEOUT, Set.of(B, C)).map(Awaited::standbys))
+        assertThat(sync.update(130, 150 + TIMEOUT, Set.of(B, C)).map(SyncStandbys::standbys))
                 .contains(Set.of());
-        sync.onAgreed(Set.of());
+        sync.onAgreed(ALONE);
         assertThat(sync.releaseLimit()).isEqualTo(Long.MAX_VALUE);
         assertThat(sync.synchronous()).isEmpty();
     }
@@ -80,7 +115,7 @@ final class SynchronousStandbysTest {
         long[] heldAndUnprotected = new long[2];
         for (long now = from; now < from + duration; now += 50) {
             long end = 100 + now;
-            sync.update(end, now, Set.of(B)).ifPresent(awaited -> sync.onAgreed(awaited.standbys()));
+            sync.update(end, now, Set.of(B)).ifPresent(sync::onAgreed);
             if (standbyWorks) {
                 sync.onAck(B, end, now);
             }
@@ -91,42 +126,31 @@ final class SynchronousStandbysTest {
     }
 
     @Test
-    void standbyThatKeepsFailingIsBackWithinTwoSecondsButDelaysClientsLessAndLess() {
+    void silentStandbyDelaysClientsForTheTimeoutEachTimeAndIsBackWithinHalfASecond() {
         var sync = synchronousWith(Mode.ON, B);
-        long now = 100;
-        for (long timeout : new long[] {700, 350, 175, 175, 175, 175}) {
-            assertThat(run(sync, now, 1_000, false)[0]).isBetween(timeout - 50, timeout + 50);
+        for (long now = 100; now < 20_000; now += 4_000) {
+            assertThat(run(sync, now, 1_000, false)[0]).isBetween(TIMEOUT - 50, TIMEOUT + 50);
             assertThat(sync.removalCause()).startsWith("b has not acknowledged");
-            assertThat(run(sync, now + 1_000, 3_000, true)[1]).isBetween(1_000L, 1_500L);
-            now += 4_000;
-        }
-
-        run(sync, now, 100 * TIMEOUT, true);
-        assertThat(run(sync, now + 100 * TIMEOUT, 1_000, false)[0]).isGreaterThanOrEqualTo(TIMEOUT - 50);
-    }
-
-    @Test
-    void standbyThatFailsMoreOftenThanItsProbationLastsDelaysNoClient() {
-        var sync = synchronousWith(Mode.ON, B);
-        run(sync, 100, 1_000, false);
-        for (long now = 1_100; now < 20_000; now += 1_200) {
-            assertThat(run(sync, now, 200, true)[0] + run(sync, now + 200, 1_000, false)[0])
-                    .isZero();
+            assertThat(run(sync, now + 1_000, 3_000, true)[1]).isBetween(300L, 500L);
         }
     }
 
     @Test
-    void shortDelaysDoNotProlongTheShorterTimeout() {
+    void lastStandbyWhoseAgentRespondsIsRemovedOnlyAfterSeconds() {
         var sync = synchronousWith(Mode.ON, B);
-        run(sync, 100, 1_000, false);
-        long now = 1_100;
-        for (; now < 110 * TIMEOUT; now += 2_500) {
-            run(sync, now, 2_000, true);
-            run(sync, now + 2_000, 500, false);
-        }
+        sync.setPeers(responsive(B));
+        assertThat(run(sync, 100, 2_000, false)[1] + run(sync, 2_100, 1_000, true)[1])
+                .isZero();
+        assertThat(run(sync, 3_100, 5_000, false)[0]).isBetween(LONG_TIMEOUT - 50, LONG_TIMEOUT + 50);
+    }
 
-        run(sync, now, 2_000, true);
-        assertThat(run(sync, now + 2_000, 500, false)[1]).isZero();
+    @Test
+    void lateStandbyIsRemovedAfterTimeoutIfAnotherKeepsUp() {
+        var sync = synchronousWith(Mode.ON, B, C);
+        sync.setPeers(responsive(B, C));
+        assertThat(sync.update(120, 100, Set.of(B, C))).isEmpty();
+        sync.onAck(B, 120, 110);
+        assertThat(sync.update(120, 100 + TIMEOUT, Set.of(B, C))).contains(ONLY_B);
     }
 
     @Test
@@ -135,7 +159,7 @@ final class SynchronousStandbysTest {
         sync.onAck(B, 130, 60);
         sync.onDisconnected(B);
         assertThat(sync.releaseLimit()).isEqualTo(130);
-        assertThat(sync.update(140, 100, Set.of(B, C))).contains(new Awaited(Set.of(), 130));
+        assertThat(sync.update(140, 100, Set.of(B, C))).contains(ALONE);
     }
 
     /**
@@ -144,29 +168,31 @@ final class SynchronousStandbysTest {
      */
     @Test
     void doesNotAnnounceLaggingStandbyWhenAnotherDisconnects() {
-        var sync = new SynchronousStandbys(Mode.ON, TIMEOUT, 100);
+        var sync = alone();
         sync.onAck(B, 100, 0);
         sync.onAck(C, 100, 0);
         assertThat(sync.update(150, 50, Set.of(B, C))).isEmpty();
         sync.onDisconnected(C);
-        assertThat(sync.update(150, 60, Set.of(B, C)).map(Awaited::standbys)).isNotEqualTo(Optional.of(Set.of(B)));
+        assertThat(sync.update(150, 60, Set.of(B, C)).map(SyncStandbys::standbys))
+                .isNotEqualTo(Optional.of(Set.of(B)));
     }
 
     @Test
     void ignoresAgreementOnOutdatedStandbySet() {
         var sync = synchronousWith(Mode.ON, B, C);
         sync.onDisconnected(C);
-        assertThat(sync.update(100, 100, Set.of(B, C)).map(Awaited::standbys)).contains(Set.of(B));
-        sync.onAgreed(Set.of(B, C));
+        assertThat(sync.update(100, 100, Set.of(B, C)).map(SyncStandbys::standbys))
+                .contains(Set.of(B));
+        sync.onAgreed(new SyncStandbys(1, Set.of(B), true));
         assertThat(sync.synchronous()).isEmpty();
         assertThat(sync.releaseLimit()).isEqualTo(100);
-        sync.onAgreed(Set.of(B));
+        sync.onAgreed(ONLY_B);
         assertThat(sync.synchronous()).containsExactly(B);
     }
 
     @Test
     void strictModeBlocksRepliesUntilStandbyReturns() {
-        var sync = new SynchronousStandbys(Mode.STRICT, TIMEOUT, 100);
+        var sync = new SynchronousStandbys(Mode.STRICT, TIMEOUT, LONG_TIMEOUT, 100);
         assertThat(sync.releaseLimit()).isEqualTo(100);
         sync = synchronousWith(Mode.STRICT, B);
         sync.onDisconnected(B);
@@ -180,8 +206,9 @@ final class SynchronousStandbysTest {
     void strictModeContinuesWithRemainingStandby() {
         var sync = synchronousWith(Mode.STRICT, B, C);
         sync.onDisconnected(C);
-        assertThat(sync.update(100, 100, Set.of(B, C)).map(Awaited::standbys)).contains(Set.of(B));
-        sync.onAgreed(Set.of(B));
+        assertThat(sync.update(100, 100, Set.of(B, C)).map(SyncStandbys::standbys))
+                .contains(Set.of(B));
+        sync.onAgreed(ONLY_B);
         sync.onAck(B, 130, 101);
         assertThat(sync.releaseLimit()).isEqualTo(130);
     }
@@ -189,7 +216,7 @@ final class SynchronousStandbysTest {
     @Test
     void stopsWaitingForNodeRemovedFromCluster() {
         var sync = synchronousWith(Mode.STRICT, B);
-        assertThat(sync.update(100, 100, Set.of(C)).map(Awaited::standbys)).contains(Set.of());
+        assertThat(sync.update(100, 100, Set.of(C)).map(SyncStandbys::standbys)).contains(Set.of());
     }
 
     @Test
@@ -197,8 +224,9 @@ final class SynchronousStandbysTest {
         var sync = synchronousWith(Mode.ON, B);
         sync.setMode(Mode.OFF, 100);
         assertThat(sync.isDisabled()).isFalse();
-        assertThat(sync.update(120, 100, Set.of(B, C)).map(Awaited::standbys)).contains(Set.of());
-        sync.onAgreed(Set.of());
+        assertThat(sync.update(120, 100, Set.of(B, C)).map(SyncStandbys::standbys))
+                .contains(Set.of());
+        sync.onAgreed(new SyncStandbys(2, Set.of(), false));
         assertThat(sync.isDisabled()).isTrue();
         assertThat(sync.releaseLimit()).isEqualTo(Long.MAX_VALUE);
     }

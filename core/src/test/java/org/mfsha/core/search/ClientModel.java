@@ -1,5 +1,6 @@
 package org.mfsha.core.search;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -7,6 +8,8 @@ import java.util.stream.IntStream;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Flaw;
 import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.core.protocol.SyncStandbys;
 
 /**
  * Models which entries are acknowledged to clients, and which standbys must have them first. The model covers any
@@ -36,10 +39,6 @@ final class ClientModel {
      *     blocked until then
      */
     private record SyncState(int standbys, int agreed, Optional<Integer> pending) {
-        private boolean isGuaranteed() {
-            return agreed != 0 && pending.isEmpty() && (standbys & agreed) == agreed;
-        }
-
         private int next() {
             return pending.orElse(standbys);
         }
@@ -90,9 +89,7 @@ final class ClientModel {
                 .allMatch(standby -> hosts.data(world, standby).log().startsWith(acked));
         return current.pending().isPresent() || (current.standbys() != current.agreed() && haveAll)
                 ? Optional.of(new Event.SyncStandbysChanged(
-                        world.get(World.SERVING_EPOCH, leader),
-                        names(current.next()),
-                        ModelReplica.FIRST_VERSION + acked.length()))
+                        world.get(World.SERVING_EPOCH, leader), new SyncStandbys(0, names(current.next()), true)))
                 : Optional.empty();
     }
 
@@ -133,11 +130,22 @@ final class ClientModel {
                         .reduce(hosts.data(world, leader).log(), ClientModel::commonPrefix);
                 if (releasable.length() > log(world, World.ACKED).length()) {
                     set(world, World.ACKED, releasable);
-                    if (current.isGuaranteed()) {
-                        set(world, World.GUARANTEED, releasable);
-                    }
+                    set(world, World.GUARANTEED, releasable);
                 }
             }
+        }
+    }
+
+    /**
+     * Gives up the entries that a power cut has destroyed, if all members of the in-sync set have now lost power.
+     */
+    void onPowerCut(World world, int node) {
+        InSyncSet latest =
+                InSyncSet.latest(IntStream.range(0, Scenario.NODES).mapToObj(voter -> hosts.inSync(world, voter)));
+        boolean isOfLatestEpoch = latest.epoch() >= hosts.data(world, node).epoch();
+        List<NodeId> members = isOfLatestEpoch ? latest.nodes() : List.of(Scenario.name(node));
+        if (members.stream().allMatch(member -> world.bit(World.STALLED, World.COLD + Scenario.node(member)))) {
+            set(world, World.GUARANTEED, commonPrefix(hosts.data(world, node).log(), log(world, World.GUARANTEED)));
         }
     }
 

@@ -26,7 +26,7 @@ enum CoverageGoal {
     PAUSED_VOTER_WITHOUT_LEADER,
     /** A voter is paused while the leader of a later epoch holds a lease. */
     PAUSED_VOTER_WITH_LATER_LEADER,
-    /** An entry was acknowledged to clients while a quorum knew of a synchronous standby that had it. */
+    /** An entry was acknowledged to clients with synchronous replication. */
     SYNCHRONOUS_WRITE,
     /** A later leader was elected with all entries that had been acknowledged to clients. */
     LOSSLESS_TAKEOVER;

@@ -46,9 +46,9 @@ record Envelope(int from, int to, Message message) {
             case Accept(long messageEpoch, long round, var lineage, var status, var memberSet)
             when messageEpoch == epoch && from == leader ->
                 new Envelope(from, to, new Accept(messageEpoch, older(round, rounds), lineage, status, memberSet));
-            case Grant(long messageEpoch, long round, long accepted, var status, long pause)
+            case Grant(long messageEpoch, long round, long accepted, var status, long pause, var stored)
             when messageEpoch == epoch && to == leader ->
-                new Envelope(from, to, new Grant(messageEpoch, older(round, rounds), accepted, status, pause));
+                new Envelope(from, to, new Grant(messageEpoch, older(round, rounds), accepted, status, pause, stored));
             default -> this;
         };
     }

@@ -177,6 +177,27 @@ final class ExhaustiveSearchTest {
                         CoverageGoal.SYNCHRONOUS_WRITE,
                         CoverageGoal.RESIGNED),
                 quickCase(
+                        "a leader that drops its standby, a slow disk, a crash",
+                        synchronousPair()
+                                .with(Fault.SYNC_STANDBY, 1)
+                                .with(Fault.SLOW_DISK, 1)
+                                .with(Fault.CRASH, 1),
+                        CoverageGoal.SYNCHRONOUS_WRITE,
+                        CoverageGoal.LOSSLESS_TAKEOVER),
+                quickCase(
+                        "a leader that drops its standby during a pause, a stalled agent",
+                        synchronousPair()
+                                .with(Fault.SYNC_STANDBY, 1)
+                                .with(Fault.OPERATOR_PAUSE, 1)
+                                .with(Fault.STALL, 1),
+                        CoverageGoal.SYNCHRONOUS_WRITE,
+                        CoverageGoal.SERVING_ON_EXTENDED_LEASE),
+                quickCase(
+                        "a synchronous standby, two power cuts",
+                        synchronousPair().with(Fault.POWER_CUT, 2),
+                        CoverageGoal.SYNCHRONOUS_WRITE,
+                        CoverageGoal.LOSSLESS_TAKEOVER),
+                quickCase(
                         "three new nodes",
                         Scenario.firstStart().upToEpoch(3).with(Fault.MESSAGE_LOSS, 3),
                         CoverageGoal.LEASE_OF_EPOCH_2,
@@ -187,6 +208,15 @@ final class ExhaustiveSearchTest {
     private static Scenario synchronous() {
         return Scenario.ofThreeCandidates()
                 .with(Fault.MESSAGE_LOSS, 1)
+                .with(Fault.WRITE, 1)
+                .with(Fault.SYNC_STANDBY, 0);
+    }
+
+    /** Returns a scenario with two candidates, a synchronous standby and one client write. */
+    static Scenario synchronousPair() {
+        return Scenario.withLeaderA()
+                .upToEpoch(2)
+                .with(Fault.MESSAGE_LOSS, 0)
                 .with(Fault.WRITE, 1)
                 .with(Fault.SYNC_STANDBY, 0);
     }
@@ -271,6 +301,15 @@ final class ExhaustiveSearchTest {
                         synchronous().with(Fault.CRASH, 2).with(Fault.MESSAGE_DELAY, 1),
                         CoverageGoal.SYNCHRONOUS_WRITE,
                         CoverageGoal.LEASE_OF_EPOCH_2),
+                deepCase(
+                        "a leader that drops its standby, a removed node, a crash",
+                        synchronousPair()
+                                .upToEpoch(4)
+                                .with(Fault.SYNC_STANDBY, 1)
+                                .with(Fault.MEMBERSHIP_CHANGE, 1)
+                                .with(Fault.CRASH, 1),
+                        CoverageGoal.SYNCHRONOUS_WRITE,
+                        CoverageGoal.LEASE_OF_EPOCH_4),
                 deepCase(
                         "three new nodes, a crash",
                         Scenario.firstStart()

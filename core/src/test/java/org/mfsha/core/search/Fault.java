@@ -33,7 +33,11 @@ enum Fault {
      */
     SYNC_STANDBY(11),
     /** A follower loads its replica: it replicates and acknowledges entries, but is not hot until a later step. */
-    LOADING(12);
+    LOADING(12),
+    /** A node's disk stops storing in-sync sets, until its agent restarts. */
+    SLOW_DISK(13),
+    /** A candidate's host loses power, and with it all entries of its latest epoch. */
+    POWER_CUT(14);
 
     private final int index;
 

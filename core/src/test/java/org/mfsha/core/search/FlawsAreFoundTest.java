@@ -172,7 +172,38 @@ final class FlawsAreFoundTest {
                                 .with(Fault.SYNC_STANDBY, 1)
                                 .with(Fault.CRASH, 1)
                                 .with(Fault.WRITE, 1)))
-                .isEqualTo(SafetyProperty.S6_COMPLETE);
+                .isEqualTo(SafetyProperty.S6);
+    }
+
+    @Test
+    void detectsStandbyThatStaysInSyncDuringPause() {
+        assertThat(violatedProperty(
+                        Flaw.IN_SYNC_DURING_PAUSE,
+                        ExhaustiveSearchTest.synchronousPair()
+                                .with(Fault.SYNC_STANDBY, 1)
+                                .with(Fault.OPERATOR_PAUSE, 1)
+                                .with(Fault.CRASH, 1)))
+                .isEqualTo(SafetyProperty.S6);
+    }
+
+    @Test
+    void detectsVoterThatConfirmsInSyncSetBeforeStoringIt() {
+        assertThat(violatedProperty(
+                        Flaw.IN_SYNC_SET_CONFIRMED_TOO_EARLY,
+                        ExhaustiveSearchTest.synchronousPair()
+                                .with(Fault.SYNC_STANDBY, 1)
+                                .with(Fault.CRASH, 3)))
+                .isEqualTo(SafetyProperty.S6);
+    }
+
+    @Test
+    void detectsNodeThatHidesItsPowerFailure() {
+        assertThat(violatedProperty(
+                        Flaw.POWER_FAILURE_HIDDEN,
+                        ExhaustiveSearchTest.synchronousPair()
+                                .with(Fault.POWER_CUT, 1)
+                                .with(Fault.STALL, 1)))
+                .isEqualTo(SafetyProperty.S6);
     }
 
     private static SafetyProperty violatedProperty(Flaw flaw, Scenario scenario) {

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Flaw;
+import org.mfsha.core.election.NormalizedState;
 import org.mfsha.core.election.NormalizedState.RoundShift;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -49,6 +50,7 @@ final class HostModel {
         int initial = voterStates.intern(VoterState.INITIAL);
         for (int node = 0; node < Scenario.NODES; node++) {
             world.set(World.DISK, node, initial);
+            world.set(World.IN_SYNC, node, inSyncSets.intern(InSyncSet.UNKNOWN));
             world.set(World.PREVIOUS_DISK, node, initial);
             world.set(World.NODE_STATE, node, cache.started(node, VoterState.INITIAL, InSyncSet.UNKNOWN));
         }
@@ -66,15 +68,23 @@ final class HostModel {
         world.set(World.DATA, node, replicas.intern(data));
     }
 
+    /** Returns the in-sync set on the node's disk. */
+    InSyncSet inSync(World world, int node) {
+        return inSyncSets.get(world.get(World.IN_SYNC, node));
+    }
+
     Optional<Action.FetchTail> fetch(World world, int node) {
         int id = world.get(World.FETCH, node);
         return id == 0 ? Optional.empty() : Optional.of(fetches.get(id));
     }
 
     ReplicaStatus status(World world, int node) {
-        ReplicaStatus hot = data(world, node).status(true);
+        boolean isCold = world.bit(World.STALLED, World.COLD + node) && scenario.flaw() != Flaw.POWER_FAILURE_HIDDEN;
+        ReplicaStatus hot = data(world, node)
+                .status(true)
+                .withDoubt(isCold ? Optional.of(ReplicaStatus.Doubt.POWER_FAILURE) : Optional.empty());
         return world.bit(World.STALLED, World.LOADING + node)
-                ? new ReplicaStatus(hot.position(), hot.metadataId(), false, true)
+                ? new ReplicaStatus(hot.position(), hot.metadataId(), false, true, hot.doubt())
                 : hot;
     }
 
@@ -119,6 +129,21 @@ final class HostModel {
         }
         next.forEach(followUp -> handle(world, node, followUp));
         clearObsoleteVotes(world, node);
+        storeInSync(world, node);
+    }
+
+    /** Writes the node's in-sync set at once, unless its disk is slow. */
+    private void storeInSync(World world, int node) {
+        NormalizedState state = cache.state(node, world.get(World.NODE_STATE, node));
+        if (scenario.isSynchronous() && !world.bit(World.STALLED, World.SLOW_DISK + node)) {
+            if (scenario.flaw() != Flaw.IN_SYNC_SET_CONFIRMED_TOO_EARLY
+                    || state.inSync().hasSynchronousStandby()) {
+                world.set(World.IN_SYNC, node, inSyncSets.intern(state.inSync()));
+            }
+            if (!state.hasStoredInSync()) {
+                handle(world, node, new Event.InSyncStored(state.inSync()));
+            }
+        }
     }
 
     private void execute(World world, int node, Effect effect, List<Event> next) {
@@ -154,6 +179,7 @@ final class HostModel {
                 world.set(World.FETCH, node, 0);
                 world.set(World.GUARD, node, (int) until);
                 serve(world, node, lineage);
+                world.setBit(World.STALLED, World.COLD + node, false);
                 clients.onStartServing(world, node, complete);
                 next.add(new Event.MasterListening(lineage.epoch()));
             }
@@ -171,7 +197,7 @@ final class HostModel {
             }
             case Action.Suspend _ -> world.set(World.GUARD, node, 0);
             case Action.StopServing _ -> stop(world, node);
-            case Action.AwaitAcks(long _, var standbys) -> clients.onAgreed(world, node, standbys);
+            case Action.AwaitAcks(long _, var request) -> clients.onAgreed(world, node, request.standbys());
             case Action.FinalDrain(long epoch) ->
                 next.add(new Event.Drained(epoch, data(world, node).position()));
             case Action.Drain(long epoch, var _) ->
@@ -209,11 +235,7 @@ final class HostModel {
     void crash(World world, int node) {
         NodeFacts facts = cache.facts(node, world.get(World.NODE_STATE, node));
         age(world, node, new RoundShift(0, 0, facts.isLeader() ? facts.epoch() : 0));
-        world.set(
-                World.IN_SYNC,
-                node,
-                inSyncSets.intern(
-                        cache.state(node, world.get(World.NODE_STATE, node)).inSync()));
+        world.setBit(World.STALLED, World.SLOW_DISK + node, false);
         world.set(World.NODE_STATE, node, 0);
         world.setBit(World.STALLED, node, false);
         world.setBit(World.STALLED, World.DUE + node, false);
@@ -224,6 +246,15 @@ final class HostModel {
         }
     }
 
+    /** Cuts the power of a candidate. An epoch starts with an fsync, so only the entries of its latest one are lost. */
+    void cutPower(World world, int node) {
+        crash(world, node);
+        world.set(World.GUARD, node, 0);
+        world.setBit(World.STALLED, World.COLD + node, true);
+        setData(world, node, data(world, node).withoutEntriesOfItsEpoch());
+        clients.onPowerCut(world, node);
+    }
+
     /**
      * Restarts an agent, which stops any mfsmaster that its predecessor left running. The replica is read in a later
      * step.
@@ -232,15 +263,11 @@ final class HostModel {
         boolean forgets = scenario.flaw() == Flaw.PROMISE_LOST_IN_CRASH;
         int persisted = world.get(forgets ? World.PREVIOUS_DISK : World.DISK, node);
         world.set(World.DISK, node, persisted);
-        world.set(
-                World.NODE_STATE,
-                node,
-                cache.started(node, voterStates.get(persisted), inSyncSets.get(world.get(World.IN_SYNC, node))));
+        world.set(World.NODE_STATE, node, cache.started(node, voterStates.get(persisted), inSync(world, node)));
         if (scenario.isCandidate(node)) {
             world.set(World.GUARD, node, 0);
             clients.onMasterStopped(world, node);
         }
-        world.set(World.IN_SYNC, node, 0);
         handle(world, node, new Event.LocalStatusChanged(ReplicaStatus.EMPTY));
     }
 

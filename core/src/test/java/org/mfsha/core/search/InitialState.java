@@ -28,6 +28,7 @@ final class InitialState {
             hosts.clients().await(world, 0, 1);
             hosts.handle(world, 0, hosts.clients().pendingEvent(world, 0).orElseThrow());
             runTimeUnit(world, cache, hosts);
+            runTimeUnit(world, cache, hosts); // The voters report that they have stored the set.
         }
         return world;
     }

@@ -27,6 +27,10 @@ record ModelReplica(long epoch, String log) {
         return new ModelReplica(epoch, log + entryEpoch);
     }
 
+    ModelReplica withoutEntriesOfItsEpoch() {
+        return new ModelReplica(epoch, log.replace(Long.toString(epoch), ""));
+    }
+
     ModelReplica inEpoch(long newEpoch) {
         return new ModelReplica(newEpoch, log);
     }

@@ -11,7 +11,7 @@ enum SafetyProperty {
     ONE_LEADER_PER_EPOCH(5, "no epoch has two leaders"),
     NO_EPOCH_DROPPED(6, "an epoch in which an entry was written is part of every later lineage"),
     L2(7, "L2: a paused leader is not suspended"),
-    S6(8, "S6: an entry acknowledged to clients while a quorum knew of a synchronous standby is never lost"),
+    S6(8, "S6: a takeover has every acknowledged entry, unless all members of the in-sync set have lost power"),
     S6_COMPLETE(9, "S6: a leader that reports its log as complete has all entries acknowledged to clients");
 
     private final int id;

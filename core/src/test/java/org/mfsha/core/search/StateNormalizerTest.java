@@ -20,6 +20,7 @@ import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message.Grant;
+import org.mfsha.core.protocol.SyncStandbys;
 
 /**
  * Checks that state normalization does not affect any decision. Normalized nodes and unmodified coordinators handle the
@@ -103,7 +104,7 @@ final class StateNormalizerTest {
         if (scenario.isSynchronous()) {
             long epoch = references.get(leader).voterState().accepted().epoch();
             var event = new Event.SyncStandbysChanged(
-                    epoch, standby == leader ? Set.of() : Set.of(Scenario.name(standby)), 101);
+                    epoch, new SyncStandbys(0, standby == leader ? Set.of() : Set.of(Scenario.name(standby)), true));
             handle(leader, event, event);
         }
     }
@@ -153,8 +154,10 @@ final class StateNormalizerTest {
         return actions.stream()
                 .map(action -> action
                                 instanceof
-                                Action.Send(var to, Grant(long epoch, long _, long accepted, var status, long pause))
-                        ? new Action.Send(to, new Grant(epoch, 0, accepted, status, pause))
+                                Action.Send(
+                                        var to,
+                                        Grant(long epoch, long _, long accepted, var status, long pause, var stored))
+                        ? new Action.Send(to, new Grant(epoch, 0, accepted, status, pause, stored))
                         : action)
                 .toList();
     }

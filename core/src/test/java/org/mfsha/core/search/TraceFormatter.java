@@ -29,13 +29,22 @@ final class TraceFormatter {
         return switch (message) {
             case Message.Renew(long epoch, long round, var _, var _, var pause, var _) ->
                 "renew " + epoch + " (" + round + ")" + format(pause);
-            case Message.Grant(long epoch, long round, var _, var _, long pause) ->
+            case Message.Grant(long epoch, long round, var _, var _, long pause, var _) ->
                 "grant " + epoch + " (" + round + ")" + (pause > 0 ? ", pause " + pause + " persisted" : "");
             case Message.LeaseDenied(long epoch, long promised) ->
                 "lease denied for epoch " + epoch + ", promised " + promised;
-            case Message.Propose(long epoch, boolean preVote, var status) ->
+            case Message.Propose(long epoch, boolean preVote, var status, var _) ->
                 "propose " + epoch + (preVote ? " (pre-vote)" : "") + " with " + status.position();
-            case Message.Promise(long epoch, boolean preVote, var grant, var _, var _, var status, var _, var _) ->
+            case Message.Promise(
+                    long epoch,
+                    boolean preVote,
+                    var grant,
+                    var _,
+                    var _,
+                    var status,
+                    var _,
+                    var _,
+                    var _) ->
                 "promise " + epoch
                         + (preVote ? " (pre-vote)" : ", granted " + grant.ageNanos() / Flaw.ONE_UNIT + " ago")
                         + " with " + status.position();

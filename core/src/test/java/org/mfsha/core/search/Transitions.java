@@ -78,6 +78,16 @@ final class Transitions {
             hosts.crash(crashed, node);
             next.accept(crashed);
         }
+        if (hasBudget(world, Fault.POWER_CUT) && scenario.isCandidate(node)) {
+            World cut = branch(world, Fault.POWER_CUT, () -> Scenario.name(node) + " loses power.");
+            hosts.cutPower(cut, node);
+            next.accept(cut);
+        }
+        if (hasBudget(world, Fault.SLOW_DISK)) {
+            World slow = branch(world, Fault.SLOW_DISK, () -> "The disk of " + Scenario.name(node) + " becomes slow.");
+            slow.setBit(World.STALLED, World.SLOW_DISK + node, true);
+            next.accept(slow);
+        }
         if (!world.isRunning(node)) {
             World resumed = branch(world, () -> Scenario.name(node) + " resumes after the stall.");
             resumed.setBit(World.STALLED, node, false);
@@ -140,6 +150,7 @@ final class Transitions {
                             world,
                             () -> Scenario.name(node) + " receives all entries of " + Scenario.name(leader) + ".");
                     hosts.setData(after, node, hosts.data(world, leader));
+                    after.setBit(World.STALLED, World.COLD + node, false);
                     hosts.reportStatus(after, node);
                     next.accept(after);
                 });

@@ -16,7 +16,7 @@ final class World {
 
     static final int PREVIOUS_DISK = 6;
 
-    /** Per node: the in-sync set that it knew when its agent crashed. */
+    /** Per node: the in-sync set on its disk. */
     static final int IN_SYNC = 9;
 
     /** Per candidate: its replica. */
@@ -43,7 +43,7 @@ final class World {
     /** The entries that have been acknowledged to clients. */
     static final int ACKED = 33;
 
-    /** The acknowledged entries that are guaranteed to survive a takeover. */
+    /** The acknowledged entries that must survive a takeover: all, unless their leader has lost power since. */
     static final int GUARANTEED = 34;
 
     /** One bit per node whose agent is stalled and, from bit 4 on, one bit per node whose timer is due. */
@@ -62,6 +62,12 @@ final class World {
 
     /** The offset, in the cell {@link #STALLED}, of one bit per candidate that is loading its replica. */
     static final int LOADING = 8;
+
+    /** The offset, in the cell {@link #STALLED}, of one bit per node whose disk does not store in-sync sets. */
+    static final int SLOW_DISK = 12;
+
+    /** The offset, in the cell {@link #STALLED}, of one bit per candidate that has lost power and not caught up. */
+    static final int COLD = 16;
 
     /** The offset of the timer bits in the cell {@link #STALLED}. */
     static final int DUE = 4;

@@ -30,7 +30,6 @@
  *
  * <p><b>Not modelled.</b> A search never reaches {@code Timing.graceNanos}, and without synchronous replication the
  * nodes ignore the in-sync set; lagging standbys are covered by {@code org.mfsha.core.simulation}. mfsmaster always
- * starts immediately and successfully. A restarted node always finds on its disk the last in-sync set that it received.
- * A grant for a request from many rounds ago does not count as proof that the voter knows the in-sync set.
+ * starts immediately and successfully. An agent that crashes loses no entries.
  */
 package org.mfsha.core.search;

@@ -1,11 +1,8 @@
 package org.mfsha.core.simulation;
 
-import java.util.Collections;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
@@ -13,7 +10,6 @@ import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.simulation.Ledger.Durability;
-import org.mfsha.core.simulation.SimSettings.Fault;
 import org.mfsha.core.simulation.SimStats.ClusterEvent;
 
 /**
@@ -28,13 +24,10 @@ import org.mfsha.core.simulation.SimStats.ClusterEvent;
  *       standby, faults affected more than one node.
  * </ul>
  *
- * <p>Entries whose loss an operator has accepted are exempt.
+ * <p>Entries whose loss an operator has accepted are exempt. {@link TakeoverHasEveryConfirmedChange} is much stricter,
+ * but applies only to synchronous replication.
  */
 final class AcknowledgedChangesSurvive implements Invariant {
-    /** Faults that void the synchronous guarantee: a disk loses data, or an operator lets a leader continue alone. */
-    private static final Set<Fault> GUARANTEE_VOIDING_FAULTS = EnumSet.of(
-            Fault.WIPED_DISK, Fault.REPLICA_LOST, Fault.LOST_TAIL, Fault.FORCED_FAILOVER, Fault.OPERATOR_PAUSE);
-
     private final Simulation world;
     private final Ledger ledger;
     private final ServedTime served;
@@ -122,7 +115,6 @@ final class AcknowledgedChangesSurvive implements Invariant {
                 throw new Violation("S6: " + message);
             }
             checkSingleFaultGuarantee(local, message);
-            checkSynchronousGuarantee(local, message);
         }
         world.trace()
                 .log(node.id(), "leads without " + (ledger.size() - local) + " acknowledged entries (permitted loss)");
@@ -163,17 +155,6 @@ final class AcknowledgedChangesSurvive implements Invariant {
                 .findFirst()
                 .filter(record -> record.reason() == EpochRecord.Reason.FORCED)
                 .isPresent();
-    }
-
-    /**
-     * Checks that no synchronously acknowledged entry was lost, regardless of the number of faults, unless the run
-     * includes a fault that voids this guarantee.
-     */
-    private void checkSynchronousGuarantee(int local, String message) {
-        long guaranteed = ledger.countBeyond(local, Durability.SYNCHRONOUS);
-        if (guaranteed > 0 && Collections.disjoint(world.settings().faults(), GUARANTEE_VOIDING_FAULTS)) {
-            throw new Violation("S6: " + message + ", " + guaranteed + " of them were on every synchronous standby");
-        }
     }
 
     private void checkSingleFaultGuarantee(int local, String message) {

@@ -53,7 +53,8 @@ final class BrokenExternalVariants {
                                                 var resignation,
                                                 var report,
                                                 var inSync,
-                                                var memberSet)
+                                                var memberSet,
+                                                var afterFence)
                                 && latestRequests.containsKey(to)
                         ? new Promise(
                                 latestRequests.get(to), preVote, last, accepted, resignation, report, inSync, memberSet)

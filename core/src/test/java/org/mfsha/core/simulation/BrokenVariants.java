@@ -6,8 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message;
@@ -48,6 +50,9 @@ final class BrokenVariants {
 
     private static final Set<Fault> STANDBY_LAG_FAULTS = EnumSet.of(Fault.STALE_STANDBY, Fault.HOST_CRASH);
 
+    private static final List<NodeId> CANDIDATES =
+            IntStream.range(0, 5).mapToObj(i -> new NodeId("c" + i)).toList();
+
     private BrokenVariants() {}
 
     /** A voter loses the last write of its voter state in a crash. */
@@ -87,10 +92,11 @@ final class BrokenVariants {
 
             @Override
             public Message incoming(NodeId from, NodeId to, Message message) {
-                if (message instanceof Grant(long epoch, long round, long accepted, var report, long pause)) {
+                if (message
+                        instanceof Grant(long epoch, long round, long accepted, var report, long pause, var stored)) {
                     return Optional.ofNullable(latest.get(to))
                             .filter(renew -> renew.epoch() == epoch && renew.round() > round)
-                            .<Message>map(renew -> new Grant(epoch, renew.round(), accepted, report, pause))
+                            .<Message>map(renew -> new Grant(epoch, renew.round(), accepted, report, pause, stored))
                             .orElse(message);
                 }
                 return message;
@@ -139,7 +145,8 @@ final class BrokenVariants {
                                         var resignation,
                                         var report,
                                         var inSync,
-                                        var memberSet)
+                                        var memberSet,
+                                        var afterFence)
                         ? new Promise(
                                 epoch,
                                 preVote,
@@ -148,7 +155,8 @@ final class BrokenVariants {
                                 resignation,
                                 report,
                                 inSync,
-                                memberSet)
+                                memberSet,
+                                afterFence)
                         : message;
             }
         };
@@ -161,7 +169,7 @@ final class BrokenVariants {
 
             @Override
             public Message outgoing(NodeId from, NodeId to, Message message) {
-                if (message instanceof Propose(long epoch, boolean preVote, var report) && !preVote) {
+                if (message instanceof Propose(long epoch, boolean preVote, var report, var _) && !preVote) {
                     requestedEpochs.put(from, epoch);
                     return new Propose(epoch, true, report);
                 }
@@ -185,14 +193,15 @@ final class BrokenVariants {
                                                 var resignation,
                                                 var report,
                                                 var inSync,
-                                                var memberSet)
-                        ? new Promise(epoch, false, last, accepted, resignation, report, inSync, memberSet)
+                                                var memberSet,
+                                                var afterFence)
+                        ? new Promise(epoch, false, last, accepted, resignation, report, inSync, memberSet, afterFence)
                         : message;
             }
         };
     }
 
-    /** Voters omit the failed leader's in-sync set from their promises. */
+    /** Voters report that every node was in sync with the failed leader. */
     static ProtocolMutation votersOmitInSyncSet() {
         return new ProtocolMutation() {
             @Override
@@ -202,36 +211,7 @@ final class BrokenVariants {
 
             @Override
             public Message incoming(NodeId from, NodeId to, Message message) {
-                return message
-                                instanceof
-                                Promise(
-                                        long epoch,
-                                        boolean preVote,
-                                        var last,
-                                        var accepted,
-                                        var resignation,
-                                        var report,
-                                        var _,
-                                        var memberSet)
-                        ? new Promise(epoch, preVote, last, accepted, resignation, report, InSyncSet.UNKNOWN, memberSet)
-                        : message;
-            }
-        };
-    }
-
-    /** Voters do not persist the in-sync set, so they lose it in a power cut. */
-    static ProtocolMutation votersLoseInSyncSetOnPowerCut() {
-        return new ProtocolMutation() {
-            @Override
-            public SimSettings settings(SimSettings generated) {
-                return generated
-                        .withFaults(EnumSet.of(Fault.POWER_CUT, Fault.HOST_CRASH, Fault.STALE_STANDBY), 2500)
-                        .withOneStandby(40_000);
-            }
-
-            @Override
-            public InSyncSet loadInSync(InSyncSet written) {
-                return InSyncSet.UNKNOWN;
+                return message instanceof Promise promise ? withAllNodesInSync(promise) : message;
             }
         };
     }
@@ -365,7 +345,8 @@ final class BrokenVariants {
                                                 var resignation,
                                                 var report,
                                                 var inSync,
-                                                var memberSet)
+                                                var memberSet,
+                                                var afterFence)
                                 && report.metadataId() != 0
                                 && campaignerStatuses.containsKey(to)
                         ? new Promise(
@@ -376,7 +357,8 @@ final class BrokenVariants {
                                 resignation,
                                 capPosition(report, campaignerStatuses.get(to)),
                                 inSync,
-                                memberSet)
+                                memberSet,
+                                afterFence)
                         : message;
             }
 
@@ -430,11 +412,14 @@ final class BrokenVariants {
 
             @Override
             public Message incoming(NodeId from, NodeId to, Message message) {
-                return message instanceof Promise promise
-                        ? with(promise, InSyncSet.UNKNOWN, promise.memberSet())
-                        : message;
+                return message instanceof Promise promise ? withAllNodesInSync(promise) : message;
             }
         };
+    }
+
+    private static Promise withAllNodesInSync(Promise promise) {
+        var allNodes = new InSyncSet(promise.accepted().epoch(), Long.MAX_VALUE, Position.NONE, CANDIDATES);
+        return with(promise, allNodes, promise.memberSet());
     }
 
     /** Returns a copy of the promise with the given in-sync set and membership. */
@@ -447,6 +432,7 @@ final class BrokenVariants {
                 promise.resignation(),
                 promise.status(),
                 inSync,
-                memberSet);
+                memberSet,
+                promise.afterFence());
     }
 }

@@ -18,6 +18,7 @@ import org.mfsha.core.simulation.SimSettings.Fault;
 @Tag("long")
 final class BrokenVariantsTest {
     private static final int SEEDS = 3_000;
+    private static final String AUTOMATIC_LOSS = "S6.*(takes over automatically|claims that none).*";
     private static final String TWO_MASTERS = "S[123].*";
 
     /**
@@ -55,8 +56,8 @@ final class BrokenVariantsTest {
     }
 
     @Test
-    void detectsVoterThatLosesInSyncSetOnPowerCut() {
-        assertThat(firstViolation(BrokenVariants::votersLoseInSyncSetOnPowerCut, "S9.*"))
+    void detectsVoterThatLosesInSyncSetOnRestart() {
+        assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenInSyncVariants::voterLosesMembersOnRestart, AUTOMATIC_LOSS))
                 .isPresent();
     }
 
@@ -159,6 +160,30 @@ final class BrokenVariantsTest {
     @Test
     void detectsCampaignThatIgnoresSynchronousStandbys() {
         assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenVariants::campaignIgnoresSynchronousStandbys, "S6.*"))
+                .isPresent();
+    }
+
+    @Test
+    void detectsLaggingStandbyThatStaysInSet() {
+        assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenInSyncVariants::laggingStandbyStaysInSet, AUTOMATIC_LOSS))
+                .isPresent();
+    }
+
+    @Test
+    void detectsStandbyThatStaysInSetDuringPause() {
+        assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenInSyncVariants::standbyStaysInSetDuringPause, AUTOMATIC_LOSS))
+                .isPresent();
+    }
+
+    @Test
+    void detectsVoterThatConfirmsSetBeforeStoringIt() {
+        assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenInSyncVariants::confirmsSetBeforeStoringIt, AUTOMATIC_LOSS))
+                .isPresent();
+    }
+
+    @Test
+    void detectsNodeThatHidesItsPowerFailure() {
+        assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenInSyncVariants::hidesPowerFailure, AUTOMATIC_LOSS))
                 .isPresent();
     }
 

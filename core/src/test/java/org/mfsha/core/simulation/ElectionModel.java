@@ -19,7 +19,7 @@ interface ElectionModel {
         INTERNAL,
         /** An external failover manager, such as ucarp or keepalived, elects the leader. */
         EXTERNAL,
-        /** Internal election, with nodes added and removed during the run. */
+        /** Like {@link #SYNCHRONOUS}, with nodes added and removed during the run. */
         CHANGING,
         /** Internal election with synchronous replication. */
         SYNCHRONOUS,
@@ -52,10 +52,10 @@ interface ElectionModel {
 
         ElectionModel createModel(Simulation world) {
             return switch (this) {
-                case INTERNAL, CHANGING -> new InternalElection(world, SynchronousStandbys.Mode.OFF);
+                case INTERNAL -> new InternalElection(world, SynchronousStandbys.Mode.OFF);
                 case EXTERNAL -> new ExternalElection(world);
                 case SECOND_SITE -> new SecondSite(world);
-                case SYNCHRONOUS -> new InternalElection(world, SynchronousStandbys.Mode.ON);
+                case SYNCHRONOUS, CHANGING -> new InternalElection(world, SynchronousStandbys.Mode.ON);
             };
         }
     }

@@ -1,5 +1,6 @@
 package org.mfsha.core.simulation;
 
+import java.util.ArrayList;
 import java.util.List;
 import org.mfsha.core.Membership;
 import org.mfsha.core.election.Coordinator;
@@ -40,7 +41,7 @@ class InternalElection implements ElectionModel {
     @Override
     public List<Invariant> invariants() {
         var served = new ServedTime();
-        return List.of(
+        List<Invariant> all = new ArrayList<>(List.of(
                 new OneReachableMaster(),
                 new OneLeaseHolder(),
                 new OldServiceEndsBeforeNewBegins(ledger),
@@ -53,7 +54,11 @@ class InternalElection implements ElectionModel {
                 new ServedEpochsStayInLineage(),
                 new NoActionDuringPause(world),
                 new NoTakeoverInMaintenance(world.stats()),
-                new EveryCommandGetsOneReply());
+                new EveryCommandGetsOneReply()));
+        if (synchronous != SynchronousStandbys.Mode.OFF) {
+            all.add(new TakeoverHasEveryConfirmedChange(world, ledger));
+        }
+        return all;
     }
 
     @Override

@@ -80,6 +80,11 @@ final class Ledger {
         return countBeyond(held, durability, lastAcknowledgedAt());
     }
 
+    /** Returns the time at which the entry with the given index was acknowledged. */
+    long acknowledgedAt(int index) {
+        return acknowledgements.get(index).at();
+    }
+
     /** Returns the time of the last acknowledgement. */
     long lastAcknowledgedAt() {
         return acknowledgements.getLast().at();

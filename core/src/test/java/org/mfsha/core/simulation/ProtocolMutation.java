@@ -84,6 +84,21 @@ interface ProtocolMutation {
         return false;
     }
 
+    /** Returns whether a voter reports an in-sync set as stored before it is on its disk. */
+    default boolean confirmsInSyncSetBeforeStoring() {
+        return false;
+    }
+
+    /** Returns whether the witness and the leader's host crash soon after the leader has continued alone. */
+    default boolean crashesAfterLeaderIsAlone() {
+        return false;
+    }
+
+    /** Returns whether a node does not report that it has lost power. */
+    default boolean hidesPowerFailure() {
+        return false;
+    }
+
     /** Returns whether a new leader starts its leader log without an fsync of the takeover entries. */
     default boolean leavesTakeoverEntriesUnsynced() {
         return false;

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.mfsha.core.NodeId;
@@ -40,6 +41,8 @@ final class SimLeaderController {
 
     /** The synchronous standbys of the serving mfsmaster. */
     private Optional<SynchronousStandbys> standbys = Optional.empty();
+
+    private long servingSince;
 
     /** Tasks to run when mfsmaster has exited; empty unless it is stopping. */
     private Optional<List<Runnable>> afterStop = Optional.empty();
@@ -162,8 +165,8 @@ final class SimLeaderController {
             case Action.Drain(long epoch, var _) -> drain(epoch);
             case Action.FinalDrain(long epoch) -> drain(epoch);
             case Action.Undrain _ -> service.setDraining(false);
-            case Action.AwaitAcks(long _, Set<NodeId> awaited) -> {
-                standbys.ifPresent(syncStandbys -> syncStandbys.onAgreed(awaited));
+            case Action.AwaitAcks(long _, var request) -> {
+                standbys.ifPresent(syncStandbys -> syncStandbys.onAgreed(request));
                 acknowledgePending();
             }
             case Action.Salvage(long epoch) ->
@@ -202,8 +205,7 @@ final class SimLeaderController {
     /** Handles a standby's acknowledgement of all entries before a version. */
     void onStandbyAck(NodeId standby, int serial, long version) {
         if (node.isResponsive() && service.isListening() && service.serial() == serial) {
-            standbys.ifPresent(syncStandbys ->
-                    syncStandbys.onAck(standby, version, world.time().now()));
+            standbys.ifPresent(syncStandbys -> syncStandbys.onAck(standby, version, servingTime()));
             acknowledgePending();
         }
     }
@@ -215,19 +217,35 @@ final class SimLeaderController {
         }
     }
 
+    /** Like the agent, leaves the standbys alone while mfsmaster is stopped or hangs. */
     void checkStandbys() {
-        if (service.isListening()) {
-            long end = runtime.replica().orElseThrow().log().nextVersion();
-            standbys.flatMap(syncStandbys ->
-                            syncStandbys.update(end, world.time().now(), otherCandidates()))
-                    .ifPresent(awaited -> {
-                        node.deliver(new Event.SyncStandbysChanged(
-                                service.epoch(), awaited.standbys(), awaited.clientAckedBefore()));
-                        if (world.mutation().dropsSyncStandbyBeforeQuorum()) {
-                            standbys.ifPresent(syncStandbys -> syncStandbys.onAgreed(awaited.standbys()));
-                        }
-                    });
+        if (!service.isReachable() || service.isHung() || standbys.isEmpty()) {
+            return;
         }
+        SynchronousStandbys current = standbys.get();
+        Set<NodeId> responsive =
+                select(other -> other.isResponsive() && world.network().isConnected(other.id(), node.id()));
+        Set<NodeId> hot = select(
+                other -> responsive.contains(other.id()) && other.runtime().isHot());
+        current.setPeers(new SynchronousStandbys.Peers(responsive, hot, hot));
+        long end = runtime.replica().orElseThrow().log().nextVersion();
+        current.update(end, servingTime(), otherCandidates()).ifPresent(request -> {
+            node.deliver(new Event.SyncStandbysChanged(service.epoch(), request));
+            if (world.mutation().dropsSyncStandbyBeforeQuorum()) {
+                current.onAgreed(request);
+            }
+        });
+    }
+
+    private long servingTime() {
+        return world.time().now() - servingSince;
+    }
+
+    private Set<NodeId> select(Predicate<SimNode> condition) {
+        return world.nodes().stream()
+                .filter(other -> other != node && condition.test(other))
+                .map(SimNode::id)
+                .collect(Collectors.toSet());
     }
 
     private Set<NodeId> otherCandidates() {
@@ -289,12 +307,13 @@ final class SimLeaderController {
     private void serve(Lineage lineage) {
         starting = Optional.empty();
         service.listen();
-        if (world.election().synchronousMode() != SynchronousStandbys.Mode.OFF) {
-            standbys = Optional.of(new SynchronousStandbys(
-                    world.election().synchronousMode(),
-                    world.settings().timing().detectionNanos(),
-                    runtime.replica().orElseThrow().log().nextVersion()));
-        }
+        long timeout = world.settings().timing().detectionNanos();
+        servingSince = world.time().now();
+        standbys = Optional.of(new SynchronousStandbys(
+                world.election().synchronousMode(),
+                timeout,
+                2 * timeout,
+                runtime.replica().orElseThrow().log().nextVersion()));
         world.stats().count(ClusterEvent.TAKEOVER);
         lineage.last()
                 .filter(record -> record.reason() == Reason.SWITCHOVER)

@@ -223,6 +223,7 @@ final class SimNode {
         responsiveSince = time.now();
         world.trace().log(id, "starts with " + loaded);
         runtime.onAgentStarted();
+        writer.storeInSync();
         world.election().onAgentStarted(this);
         process();
     }
@@ -393,9 +394,7 @@ final class SimNode {
         }
         world.invariants().onEventHandled(this, event, actions);
         pending.addAll(actions);
-        if (event instanceof Event.Received(NodeId _, Message.Renew _)) {
-            writer.persistInSync(node.view(now).inSync());
-        }
+        writer.persistInSync(node.view(now).inSync());
         checkNoBusyLoop(event, actions, node, now);
     }
 

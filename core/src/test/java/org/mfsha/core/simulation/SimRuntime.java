@@ -9,6 +9,7 @@ import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.protocol.ReplicaStatus.Doubt;
 import org.mfsha.core.replica.Eligibility;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Observations;
@@ -34,7 +35,11 @@ final class SimRuntime {
     private final SimLeaderController leaderController;
     private int fetchGeneration;
     private boolean following;
-    private boolean cold;
+
+    /** Why the log may lack acknowledged entries, until the node serves or has caught up with a leader. */
+    private Optional<Doubt> doubt = Optional.empty();
+
+    private long lostPowerAt = -1;
 
     SimRuntime(Simulation world, SimNode node) {
         this.world = world;
@@ -75,7 +80,8 @@ final class SimRuntime {
     ReplicaStatus replicaStatus() {
         return replica()
                 .map(data -> new ReplicaStatus(
-                        new Position(data.epoch(), reportedEnd(data)), replication.metadataId(), mayServe()))
+                                new Position(data.epoch(), reportedEnd(data)), replication.metadataId(), mayServe())
+                        .withDoubt(service.isRunning() ? Optional.of(Doubt.SERVING) : doubt))
                 .orElse(ReplicaStatus.EMPTY);
     }
 
@@ -127,7 +133,7 @@ final class SimRuntime {
 
     void onAgentStarted() {
         following = false;
-        if (cold) {
+        if (doubt.equals(Optional.of(Doubt.POWER_FAILURE))) {
             node.deliver(new Event.ColdStarted(COLD_START_WAIT));
         }
         replication.onAgentStarted();
@@ -135,17 +141,29 @@ final class SimRuntime {
     }
 
     void onAgentCrash() {
+        doubt = doubt.or(() -> Optional.of(Doubt.AGENT_CRASH));
         leaderController.onAgentCrash();
         replication.onAgentCrash();
     }
 
     /** Handles a power cut, which may lose entries that were not synced. */
     void onPowerCut() {
-        cold = true;
+        doubt = world.mutation().hidesPowerFailure() ? Optional.empty() : Optional.of(Doubt.POWER_FAILURE);
+        lostPowerAt = time.now();
         if (world.isEnabled(Fault.LOST_TAIL)
                 && replica().filter(data -> data.losePageCache(random)).isPresent()) {
             world.stats().count(Fault.LOST_TAIL);
         }
+    }
+
+    /** Records that the node serves, or has caught up with a leader. */
+    void onRecovered() {
+        doubt = Optional.empty();
+    }
+
+    /** Returns the time of the host's last power cut, or -1. */
+    long lostPowerAt() {
+        return lostPowerAt;
     }
 
     // ---------------------------------------------------------------- standby
@@ -153,7 +171,9 @@ final class SimRuntime {
     /** Performs periodic work. Called every 10 to 40 ms. */
     void tick() {
         replica().ifPresent(data -> data.syncEvery(SYNC_INTERVAL, time.now()));
-        cold &= !service.isListening() && !following;
+        if (service.isListening()) {
+            onRecovered();
+        }
         if (service.isRunning()) {
             reportStatus();
             leaderController.checkStandbys();

@@ -48,6 +48,10 @@ final class SimStandbyController implements ReplicaInputs {
     private boolean replicating;
     private Optional<Stream> stream = Optional.empty();
     private Optional<NodeId> connectedTo = Optional.empty();
+
+    /** The end of the leader's log when the stream was opened. */
+    private long endAtConnect;
+
     private boolean building;
     private int buildGeneration;
     private int logGeneration;
@@ -438,6 +442,9 @@ final class SimStandbyController implements ReplicaInputs {
         if (time.now() - open.receivedAt() >= MAX_LAG) {
             replica.get().fsync();
         }
+        if (local.nextVersion() >= endAtConnect) {
+            runtime.onRecovered();
+        }
         world.invariants().onReplicated(node);
         runtime.reportStatus();
     }
@@ -448,6 +455,7 @@ final class SimStandbyController implements ReplicaInputs {
         world.invariants().onReplicationStarted(node.id(), local.log(), from.id(), remote);
         local.setLineage(from.lineage());
         connectedTo = Optional.of(from.id());
+        endAtConnect = remote.nextVersion();
         long first = firstStreamedVersion(local.log(), remote);
         stream = Optional.of(new Stream(serving.service().serial(), first, time.now() - MAX_LAG));
         if (rejoining) {

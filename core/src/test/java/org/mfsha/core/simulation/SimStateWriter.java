@@ -3,6 +3,7 @@ package org.mfsha.core.simulation;
 import java.util.Optional;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.simulation.SimSettings.Fault;
 import org.mfsha.core.simulation.SimStats.ClusterEvent;
@@ -19,6 +20,7 @@ final class SimStateWriter {
     private final SeededRandom random;
     private final Disk disk;
     private boolean writing;
+    private boolean storingInSync;
     private long writeNanos;
     private Optional<VoterState> inFlight = Optional.empty();
     private InSyncSet receivedInSync = InSyncSet.UNKNOWN;
@@ -51,6 +53,7 @@ final class SimStateWriter {
     /** Interrupts the write in progress, if any, when the agent exits. */
     void interrupt() {
         writing = false;
+        storingInSync = false;
         // An interrupted write leaves either the old or the new voter state.
         if (inFlight.isPresent() && random.chance(0.5)) {
             disk.write(inFlight.get());
@@ -98,14 +101,35 @@ final class SimStateWriter {
     /** Writes the in-sync set in the background if it has changed. */
     void persistInSync(InSyncSet inSync) {
         if (!inSync.equals(receivedInSync)) {
+            boolean isLeaderAlone = receivedInSync.hasSynchronousStandby() && !inSync.hasSynchronousStandby();
+            if (isLeaderAlone && world.mutation().crashesAfterLeaderIsAlone() && !node.isCandidate()) {
+                time.schedule(random.millis(100, 400), this::crashWithLeader);
+            }
             receivedInSync = inSync;
-            int current = node.incarnation();
-            time.schedule(NoStaleLeader.MAX_PERSIST_DELAY / 2, () -> {
-                if (node.incarnation() == current) {
-                    disk.writeInSync(inSync);
-                }
-            });
+            storeInSync();
         }
+    }
+
+    /** Writes the latest in-sync set in the background, and reports it to the core. One write runs at a time. */
+    void storeInSync() {
+        InSyncSet inSync = receivedInSync;
+        if (world.mutation().confirmsInSyncSetBeforeStoring()) {
+            node.runtime().schedule(0, () -> node.deliver(new Event.InSyncStored(inSync)));
+        }
+        if (storingInSync) {
+            return;
+        }
+        storingInSync = true;
+        // An asynchronous set is on the disk within the time that NoStaleLeader allows.
+        boolean slow = inSync.synchronous() && world.isEnabled(Fault.SLOW_DISK) && random.chance(0.3);
+        node.runtime().schedule(slow ? random.millis(1, 5_000) : NoStaleLeader.MAX_PERSIST_DELAY / 2, () -> {
+            storingInSync = false;
+            disk.writeInSync(inSync);
+            if (!inSync.equals(receivedInSync)) {
+                storeInSync();
+            }
+            node.deliver(new Event.InSyncStored(inSync));
+        });
     }
 
     private void completeWrite(VoterState voterState) {
@@ -122,6 +146,17 @@ final class SimStateWriter {
         if (world.mutation().wipedNodeKeepsName()) {
             injectFaultAfterPromise(voterState, () -> world.operator().loseDisk(node));
         }
+    }
+
+    private void crashWithLeader() {
+        if (!world.isInFaultPhase()) {
+            return;
+        }
+        world.leader().ifPresent(leader -> {
+            world.faultInjector().crashHost(leader);
+            world.faultInjector().restart(leader, random.millis(4_000, 8_000));
+            world.faultInjector().crashAndRestart(node);
+        });
     }
 
     private void crashAndLosePendingWrite() {

@@ -112,6 +112,7 @@ class SeveralVirtualIpsLabTest extends SharedClusterTests {
         PrivateNodeNetwork.link(cluster.lab().host(leader)).unplug();
         long second = cluster.awaitLeaderAbove(epoch).epoch();
         cluster.awaitNotReady(standby, leader, "no-secondary-link", "eth1");
+        cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
 
         cluster.lab().powerOff(standby);
 

@@ -32,11 +32,11 @@ class CleanStopLabTest extends SharedClusterTests {
     }
 
     @Test
-    void killedLeaderGivesNoEvidenceThatNothingIsLost() throws Exception {
+    void leaderWhoseAgentWasKilledStillHasEveryConfirmedChange() throws Exception {
         stop("TERM", standby, "w1");
         stop("KILL", leader);
 
-        assertThat(restart().hasAllAcked()).isFalse();
+        assertThat(restart().hasAllAcked()).isTrue();
     }
 
     private void stop(String signal, String... nodes) throws Exception {

@@ -227,7 +227,7 @@ class ReplyReleaseLabTest extends SharedClusterTests {
 
     /**
      * Waits until the standby is the leader. If a slow machine has left replication cut for more than three seconds,
-     * the standby counts as outdated, and needs the operator's command.
+     * the leader has continued alone, and the standby needs the operator's command.
      */
     private void awaitTakeover() throws IOException, InterruptedException, TimeoutException {
         Await.until(standby + " to take over", Cluster.TIMEOUT, () -> {

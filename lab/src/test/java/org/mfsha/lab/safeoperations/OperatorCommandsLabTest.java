@@ -50,6 +50,7 @@ class OperatorCommandsLabTest extends SharedClusterTests {
                         .filter(node -> node.notReadyReason().matches("[^;]*new memory[^;]*"))
                         .isPresent());
         assertRefused(cluster.mfsha(leader, "switchover", standby), standby + " is not a hot standby");
+        cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
 
         cluster.lab().powerOff(leader);
         Advice.forNode(cluster, WITNESS, standby, "maintenance").mentions("`mfsha maintenance " + standby + " off`");

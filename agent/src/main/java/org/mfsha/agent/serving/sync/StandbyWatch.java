@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.HealthTable;
@@ -18,6 +19,7 @@ import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.serving.tasks.LeaderTask;
+import org.mfsha.agent.status.Role;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Event;
@@ -34,6 +36,12 @@ public final class StandbyWatch implements LeaderTask {
     private static final Logger LOG = System.getLogger(StandbyWatch.class.getName());
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
     private static final long RETRY_MILLIS = 100;
+
+    /** No longer than the acknowledgement timeout, so that clients wait only that long for a failed host. */
+    private static final long RESPONSIVE_MILLIS = SyncReplication.ACK_TIMEOUT.toMillis();
+
+    /** A standby may have started a campaign of its own just before this node won. */
+    private static final Set<Role> LOADED_ROLES = Set.of(Role.STANDBY, Role.PREPARING);
 
     private final SyncReplication sync;
     private final Interposer interposer;
@@ -73,18 +81,20 @@ public final class StandbyWatch implements LeaderTask {
 
     @Override
     public Duration begin() {
-        return CHECK_INTERVAL;
+        return Duration.ZERO; // The first replies are held until the first round.
     }
 
     @Override
     public Optional<Duration> runRound() {
         interposer.allowEarlyOpens(health.allCandidatesPresumeOpens(members.cluster()));
         Set<NodeId> candidates = otherCandidates();
-        Set<NodeId> hot = candidates.stream()
-                .filter(node ->
-                        peers.of(node).filter(seen -> seen.status().hot()).isPresent())
-                .collect(Collectors.toSet());
-        sync.check(candidates, hot, BootClock.nanos()).ifPresent(this::propose);
+        Set<NodeId> responsive = select(candidates, seen -> seen.ageMillis() < RESPONSIVE_MILLIS);
+        var known = new SynchronousStandbys.Peers(
+                responsive,
+                select(responsive, seen -> LOADED_ROLES.contains(seen.status().role())),
+                select(candidates, seen -> seen.status().hot()));
+        sync.check(candidates, known, BootClock.nanos())
+                .ifPresent(request -> events.post(new Event.SyncStandbysChanged(epoch.getAsLong(), request)));
         for (NodeId standby : candidates) {
             if (sync.needsAcks() && subscribed.add(standby)) {
                 Workers.startWhenPossible("acks-" + standby, () -> keepSubscribed(standby));
@@ -101,9 +111,10 @@ public final class StandbyWatch implements LeaderTask {
                 .collect(Collectors.toSet());
     }
 
-    private void propose(SynchronousStandbys.Awaited awaited) {
-        var event = new Event.SyncStandbysChanged(epoch.getAsLong(), awaited.standbys(), awaited.clientAckedBefore());
-        events.post(event);
+    private Set<NodeId> select(Set<NodeId> nodes, Predicate<PeerTable.LastSeen> condition) {
+        return nodes.stream()
+                .filter(node -> peers.of(node).filter(condition).isPresent())
+                .collect(Collectors.toSet());
     }
 
     private boolean needsAcks() {

@@ -15,9 +15,10 @@ import java.util.function.LongFunction;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.protocol.SyncStandbys;
 import org.mfsha.core.replica.SynchronousStandbys;
-import org.mfsha.core.replica.SynchronousStandbys.Awaited;
 import org.mfsha.core.replica.SynchronousStandbys.Mode;
+import org.mfsha.core.replica.SynchronousStandbys.Peers;
 import org.mfsha.linux.net.AckKey;
 import org.mfsha.linux.net.ReplyControl;
 
@@ -35,11 +36,17 @@ public final class SyncReplication {
      */
     static final Duration ACK_TIMEOUT = Duration.ofMillis(700);
 
+    /**
+     * The longest time for which clients wait for a standby whose agent responds, if the leader would otherwise be
+     * alone. It is well below the 10 s after which mounts and chunkservers reconnect.
+     */
+    static final Duration LONG_ACK_TIMEOUT = Duration.ofSeconds(3);
+
     /** A working mfsmaster returns to its main loop every 10 ms (main.c, mainloop; 3.0.117 to 4.59.2). */
     static final Duration MAIN_LOOP_TIMEOUT = Duration.ofMillis(250);
 
     /** A reply that waits for longer than this is reported to the operator. */
-    static final Duration LONG_WAIT = Duration.ofSeconds(3);
+    static final Duration LONG_WAIT = Duration.ofSeconds(5);
 
     static final Duration STATS_WINDOW = Duration.ofSeconds(5);
 
@@ -89,17 +96,17 @@ public final class SyncReplication {
     public SyncReplication(Mode mode, long firstVersion, ReplyControl replies, long now) {
         this.replies = replies;
         this.strict = mode == Mode.STRICT;
-        this.standbys = new SynchronousStandbys(mode, ACK_TIMEOUT.toNanos(), firstVersion);
+        this.standbys = new SynchronousStandbys(mode, ACK_TIMEOUT.toNanos(), LONG_ACK_TIMEOUT.toNanos(), firstVersion);
         this.nextVersion = firstVersion;
         this.checkedAtNanos = now;
         this.windowStartNanos = now;
         this.atWindowStart = replies.observe();
     }
 
-    /** Sets the condition for the first replies after a takeover, when no standby is synchronous yet. */
+    /** Holds the first replies after a takeover until {@link #check} has decided whether they wait for a standby. */
     public static void prepareTakeover(Mode mode, ReplyControl replies) {
         var _ = replies.lock();
-        replies.unlock(new BitSet(), mode == Mode.STRICT ? 0 : Long.MAX_VALUE);
+        replies.unlock(new BitSet(), mode == Mode.OFF ? Long.MAX_VALUE : 0);
     }
 
     /**
@@ -135,7 +142,7 @@ public final class SyncReplication {
 
     /** Returns whether acknowledgements are needed: the mode is not off, or a standby is still synchronous. */
     public synchronized boolean needsAcks() {
-        return !standbys.isDisabled();
+        return standbys.needsAcks();
     }
 
     /**
@@ -145,10 +152,11 @@ public final class SyncReplication {
      * @return the in-sync set to propose to the core, which responds through {@link #onInSyncSetAgreed}
      */
     @SuppressWarnings("GuardedBy") // The lambdas run before the lock is released.
-    synchronized Optional<Awaited> check(Set<NodeId> candidates, Set<NodeId> hot, long now) {
-        standbys.setHot(hot);
+    synchronized Optional<SyncStandbys> check(Set<NodeId> candidates, Peers peers, long now) {
+        standbys.setPeers(peers);
         ReplyControl.Observation observed = replies.observe();
-        if (observed.polledAtNanos() != polledAtNanos) {
+        boolean isWorking = observed.polledAtNanos() != polledAtNanos;
+        if (isWorking) {
             runningNanos += now - checkedAtNanos;
         }
         polledAtNanos = observed.polledAtNanos();
@@ -160,13 +168,15 @@ public final class SyncReplication {
             windowStartNanos = now;
             atWindowStart = observed;
         }
-        return needsAcks() ? decide(end -> standbys.update(end, runningNanos, candidates)) : Optional.empty();
+        return isWorking && !standbys.isDisabled()
+                ? decide(end -> standbys.update(end, runningNanos, candidates))
+                : Optional.empty();
     }
 
     /** Applies the core's report that a quorum has recorded the in-sync set. */
-    public synchronized void onInSyncSetAgreed(Set<NodeId> awaited) {
+    public synchronized void onInSyncSetAgreed(SyncStandbys request) {
         Set<NodeId> after = decide(_ -> {
-            standbys.onAgreed(awaited);
+            standbys.onAgreed(request);
             return standbys.synchronous();
         });
         if (!after.equals(loggedStandbys)) {

@@ -14,7 +14,6 @@ final class FakeReplyControl implements ReplyControl {
     final long[] acked = new long[MAX_STANDBYS];
     long end;
     long released;
-    long releasedBeforeUnlock;
     Observation observation = new Observation(0, Optional.empty(), 0, 0);
 
     /** Runs just before and just after the agent takes the lock, because mfsmaster does not wait for the agent. */
@@ -68,7 +67,6 @@ final class FakeReplyControl implements ReplyControl {
         awaited = (BitSet) newAwaited.clone();
         limit = versionLimit;
         locked = false;
-        releasedBeforeUnlock = released;
         evaluate();
     }
 

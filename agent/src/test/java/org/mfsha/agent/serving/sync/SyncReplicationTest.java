@@ -19,8 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.replica.SynchronousStandbys.Awaited;
+import org.mfsha.core.protocol.SyncStandbys;
 import org.mfsha.core.replica.SynchronousStandbys.Mode;
+import org.mfsha.core.replica.SynchronousStandbys.Peers;
 import org.mfsha.linux.net.AckKey;
 import org.mfsha.linux.net.ReplyControl;
 import org.mfsha.linux.net.ReplyControl.Observation;
@@ -55,8 +56,9 @@ class SyncReplicationTest {
         static Leader with(Mode mode, NodeId... standbys) throws IOException {
             var leader = new Leader(mode);
             Arrays.stream(standbys).forEach(leader::ack);
-            assertThat(leader.check(TICK).map(Awaited::standbys)).contains(Set.of(standbys));
-            leader.sync.onInSyncSetAgreed(Set.of(standbys));
+            SyncStandbys request = leader.check(TICK).orElseThrow();
+            assertThat(request.standbys()).containsExactlyInAnyOrder(standbys);
+            leader.sync.onInSyncSetAgreed(request);
             return leader;
         }
 
@@ -74,16 +76,16 @@ class SyncReplicationTest {
         }
 
         /** Checks the standbys after a time in which mfsmaster has returned to its main loop. */
-        Optional<Awaited> check(Duration after) {
+        Optional<SyncStandbys> check(Duration after) {
             Observation old = replies.observation;
             replies.observation =
                     new Observation(now + after.toNanos(), old.heldSinceNanos(), old.waitedNanos(), old.waits());
             return checkWithoutPoll(after);
         }
 
-        Optional<Awaited> checkWithoutPoll(Duration after) {
+        Optional<SyncStandbys> checkWithoutPoll(Duration after) {
             now += after.toNanos();
-            return sync.check(Set.copyOf(STANDBYS), Set.of(), now);
+            return sync.check(Set.copyOf(STANDBYS), new Peers(Set.of(), Set.of(), Set.of()), now);
         }
     }
 
@@ -92,8 +94,8 @@ class SyncReplicationTest {
     void takeoverReleasesRepliesWithoutAStandbyUnlessStrict(Mode mode) throws IOException {
         var leader = new Leader(mode);
 
-        assertThat(leader.replies.released).isEqualTo(FIRST + 1);
-        assertThat(leader.check(TICK)).isEmpty();
+        assertThat(leader.replies.released).isEqualTo(mode == Mode.ON ? 0 : FIRST + 1);
+        assertThat(leader.check(TICK)).contains(new SyncStandbys(1, Set.of(), mode == Mode.ON));
         assertThat(leader.write()).isEqualTo(leader.replies.released);
         assertThat(leader.sync.needsAcks()).isEqualTo(mode == Mode.ON);
     }
@@ -101,28 +103,29 @@ class SyncReplicationTest {
     @Test
     void strictTakeoverReleasesNoNewEntryUntilAStandbyHasIt() throws IOException {
         var leader = new Leader(Mode.STRICT);
-        assertThat(leader.check(Duration.ofMinutes(1))).isEmpty();
+        leader.check(Duration.ofMinutes(1));
         assertThat(leader.replies.released).isEqualTo(FIRST);
 
         leader.ack(B);
         leader.write();
 
-        assertThat(leader.check(TICK)).contains(new Awaited(Set.of(B), FIRST + 1));
+        assertThat(leader.check(TICK)).contains(new SyncStandbys(2, Set.of(B), true));
         assertThat(leader.replies.released).isEqualTo(FIRST + 1);
     }
 
     @Test
     void newStandbyIsAwaitedAtOnceButProposedOnlyWhenItHasAllReleasedEntries() throws IOException {
         var leader = new Leader(Mode.ON);
+        leader.sync.onInSyncSetAgreed(leader.check(TICK).orElseThrow());
         leader.ack(A);
         long released = leader.write();
 
         assertThat(leader.check(TICK)).isEmpty();
-        long end = leader.write();
+        leader.write();
         assertThat(leader.replies.released).isEqualTo(released);
 
         leader.ack(A);
-        assertThat(leader.check(TICK)).contains(new Awaited(Set.of(A), end));
+        assertThat(leader.check(TICK)).contains(new SyncStandbys(2, Set.of(A), true));
     }
 
     @Test
@@ -134,12 +137,13 @@ class SyncReplicationTest {
         assertThat(leader.check(TICK)).isEmpty();
         assertThat(leader.check(SyncReplication.ACK_TIMEOUT.minusNanos(1))).isEmpty();
 
-        assertThat(leader.check(Duration.ofNanos(1))).contains(new Awaited(Set.of(B), released));
+        assertThat(leader.check(Duration.ofNanos(1))).contains(new SyncStandbys(2, Set.of(B), true));
         leader.ack(A);
-        leader.sync.onInSyncSetAgreed(Set.of(A, B)); // a late response to the earlier proposal
+        leader.sync.onInSyncSetAgreed(
+                new SyncStandbys(1, Set.of(A, B), true)); // a late response to the earlier proposal
         assertThat(leader.replies.released).isEqualTo(released);
 
-        leader.sync.onInSyncSetAgreed(Set.of(B));
+        leader.sync.onInSyncSetAgreed(new SyncStandbys(2, Set.of(B), true));
         leader.write();
         leader.ack(A);
         assertThat(leader.replies.released).isEqualTo(released + 1);
@@ -152,11 +156,11 @@ class SyncReplicationTest {
 
         leader.sync.setMode(Mode.OFF);
         long end = leader.write();
-        assertThat(leader.check(TICK)).contains(new Awaited(Set.of(), released));
+        assertThat(leader.check(TICK)).contains(new SyncStandbys(2, Set.of(), false));
         assertThat(leader.replies.released).isEqualTo(released);
         assertThat(leader.sync.needsAcks()).isTrue();
 
-        leader.sync.onInSyncSetAgreed(Set.of());
+        leader.sync.onInSyncSetAgreed(new SyncStandbys(2, Set.of(), false));
         assertThat(leader.replies.released).isEqualTo(end);
         assertThat(leader.sync.needsAcks()).isFalse();
     }
@@ -164,6 +168,7 @@ class SyncReplicationTest {
     @Test
     void changesToAndFromStrictTakeEffectAtOnce() throws IOException {
         var leader = new Leader(Mode.OFF);
+        leader.check(TICK);
         long released = leader.write();
 
         leader.sync.setMode(Mode.STRICT);
@@ -195,12 +200,17 @@ class SyncReplicationTest {
     @Test
     void disconnectedStandbyIsRemovedWithoutWaitingForTheTimeout() throws IOException {
         var leader = Leader.with(Mode.ON, A);
-        long released = leader.write();
-        leader.ack(A);
-
         leader.sync.onDisconnected(A);
 
-        assertThat(leader.check(TICK)).contains(new Awaited(Set.of(), released));
+        assertThat(leader.check(TICK)).contains(new SyncStandbys(2, Set.of(), true));
+    }
+
+    @Test
+    void disconnectedStandbyStaysEligibleWhileMfsmasterDoesNotPoll() throws IOException {
+        var leader = Leader.with(Mode.ON, A);
+        leader.sync.onDisconnected(A);
+
+        assertThat(leader.checkWithoutPoll(Duration.ofMinutes(1))).isEmpty();
     }
 
     @Test
@@ -212,7 +222,7 @@ class SyncReplicationTest {
         assertThat(leader.checkWithoutPoll(Duration.ofMinutes(1))).isEmpty();
         assertThat(leader.check(TICK)).isEmpty();
 
-        assertThat(leader.check(SyncReplication.ACK_TIMEOUT).map(Awaited::standbys))
+        assertThat(leader.check(SyncReplication.ACK_TIMEOUT).map(SyncStandbys::standbys))
                 .contains(Set.of());
     }
 
@@ -292,7 +302,7 @@ class SyncReplicationTest {
                         garbage.getAsLong(),
                         garbage.getAsLong());
                 leader.checkWithoutPoll(Duration.ofMillis(random.nextInt(3_000)))
-                        .ifPresent(proposal -> leader.sync.onInSyncSetAgreed(proposal.standbys()));
+                        .ifPresent(leader.sync::onInSyncSetAgreed);
                 leader.sync.problem(leader.now);
                 leader.sync.onDisconnected(STANDBYS.get(random.nextInt(2)));
             }
@@ -313,7 +323,7 @@ class SyncReplicationTest {
         private final Leader leader;
         private final long[] received = {FIRST, FIRST};
         private Set<NodeId> recorded = Set.of();
-        private Optional<Awaited> proposed = Optional.empty();
+        private Optional<SyncStandbys> proposed = Optional.empty();
 
         RandomRun(Random random) throws IOException {
             this.random = random;
@@ -354,19 +364,14 @@ class SyncReplicationTest {
 
         private void check() {
             leader.check(Duration.ofMillis(random.nextInt(400))).ifPresent(proposal -> {
-                assertThat(leader.replies.releasedBeforeUnlock).isLessThanOrEqualTo(proposal.clientAckedBefore());
                 proposed = Optional.of(proposal);
             });
         }
 
         private void agree() {
             proposed.ifPresent(proposal -> {
-                boolean isRemoval = !proposal.standbys().containsAll(recorded);
-                if (isRemoval) {
-                    assertThat(leader.replies.released).isLessThanOrEqualTo(proposal.clientAckedBefore());
-                }
                 recorded = proposal.standbys();
-                leader.sync.onInSyncSetAgreed(recorded);
+                leader.sync.onInSyncSetAgreed(proposal);
             });
             proposed = Optional.empty();
         }

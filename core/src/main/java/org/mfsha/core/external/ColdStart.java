@@ -1,4 +1,4 @@
-package org.mfsha.core.election;
+package org.mfsha.core.external;
 
 import java.util.List;
 import java.util.Optional;
@@ -14,15 +14,15 @@ import org.mfsha.core.NodeId;
  * @param waitNanos the duration of the wait; 0 if the node does not wait
  * @param since the time at which the node could first have taken over, and empty until then
  */
-public record ColdStart(long waitNanos, OptionalLong since) {
+record ColdStart(long waitNanos, OptionalLong since) {
     /**
      * Represents no wait for other candidates. It applies to a node that has not lost entries in a crash or power
      * failure, or that has had contact with a leader since then.
      */
-    public static final ColdStart NONE = new ColdStart(0);
+    static final ColdStart NONE = new ColdStart(0);
 
     /** Creates a wait that has not begun. */
-    public ColdStart(long waitNanos) {
+    ColdStart(long waitNanos) {
         this(waitNanos, OptionalLong.empty());
     }
 
@@ -30,12 +30,12 @@ public record ColdStart(long waitNanos, OptionalLong since) {
      * Returns a copy whose wait for other candidates begins now, or this instance if the wait has already begun or its
      * duration is 0.
      */
-    public ColdStart beginningAt(long now) {
+    ColdStart beginningAt(long now) {
         return waitNanos == 0 || since.isPresent() ? this : new ColdStart(waitNanos, OptionalLong.of(now));
     }
 
     /** Returns the time at which the wait ends, or {@link Long#MIN_VALUE} if it has not begun. */
-    public long endsAt() {
+    long endsAt() {
         return since.isPresent() ? since.getAsLong() + waitNanos : Long.MIN_VALUE;
     }
 
@@ -44,7 +44,7 @@ public record ColdStart(long waitNanos, OptionalLong since) {
      *
      * @param silent the candidates that may have more entries and have not reported their log position
      */
-    public Optional<String> blocker(List<NodeId> silent, long now) {
+    Optional<String> blocker(List<NodeId> silent, long now) {
         if (silent.isEmpty() || now - since.orElse(now) >= waitNanos) {
             return Optional.empty();
         }

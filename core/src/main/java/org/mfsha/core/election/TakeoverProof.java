@@ -1,0 +1,163 @@
+package org.mfsha.core.election;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.mfsha.core.Membership;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.election.CampaignState.TimedPromise;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.Generation;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.protocol.ReplicaStatus.Doubt;
+
+/**
+ * Decides whether a campaigning node has every entry that was acknowledged to clients, once it has fetched the longest
+ * log that the voters report (invariants S6 and S9). The evidence is the report of a member of the in-sync set, which
+ * may be the node itself. No timeout replaces that report.
+ */
+final class TakeoverProof {
+    sealed interface Result {
+        /**
+         * The node may take over.
+         *
+         * @param isComplete whether no acknowledged entry can be missing
+         */
+        record Sufficient(boolean isComplete) implements Result {}
+
+        /** A synchronous standby has replied, but may have acknowledged further entries since. */
+        record AwaitsFinalReport() implements Result {}
+
+        /** Only the operator, or the return of a member, can let the node take over. */
+        record Missing(String reason) implements Result {}
+    }
+
+    private final CampaignState campaign;
+    private final LogComparison logs;
+    private final Membership electorate;
+    private final InSyncSet inSync;
+    private final Map<NodeId, ReplicaStatus> reports = new HashMap<>();
+
+    TakeoverProof(CampaignState campaign, LogComparison logs, Membership electorate, ReplicaStatus localStatus) {
+        this.campaign = campaign;
+        this.logs = logs;
+        this.electorate = electorate;
+        this.inSync = campaign.inSync();
+        if (!isSynchronous()) {
+            reports.putAll(campaign.peerStatuses());
+        }
+        campaign.promises()
+                .forEach((node, timed) -> reports.put(node, timed.promise().status()));
+        reports.put(electorate.self(), localStatus);
+    }
+
+    Result result() {
+        long served = logs.history().epoch();
+        if (served == 0 || Generation.of(served) < Generation.of(campaign.latestEpoch())) {
+            return new Result.Sufficient(false); // No client was served, or the operator has forced a new cluster.
+        }
+        List<NodeId> members = members();
+        List<NodeId> intact = members.stream().filter(this::isIntact).toList();
+        if (intact.stream().anyMatch(this::hasFinalReport) || logs.hasDrainedLog()) {
+            // A leader that has issued no set may have failed before it could report a loss in its own takeover.
+            return new Result.Sufficient(isKnown() && isSynchronous());
+        }
+        if (!intact.isEmpty()) {
+            return new Result.AwaitsFinalReport();
+        }
+        // A node that was removed from the cluster is not asked, and never returns.
+        List<NodeId> remaining =
+                members.stream().filter(electorate.candidates()::contains).toList();
+        // If every member has restarted and reported, no better log can appear.
+        return !remaining.isEmpty() && remaining.stream().allMatch(this::hasRestartedWithLog)
+                ? new Result.Sufficient(false)
+                : new Result.Missing(describeLoss(members) + describeRemedy(remaining));
+    }
+
+    /**
+     * Returns whether the set applies to the latest log. It must be from the last or, after an epoch bump, the previous
+     * epoch. A newer set than one of an earlier epoch could be on voters that two membership changes have removed.
+     */
+    private boolean isKnown() {
+        Lineage history = logs.history();
+        boolean isBump = history.last().orElseThrow().firstVersion() == EpochRecord.SAME_LOG;
+        return !inSync.nodes().isEmpty() && inSync.epoch() >= (isBump ? history.withoutLast() : history).epoch();
+    }
+
+    private boolean isSynchronous() {
+        return logs.history().epoch() == 0 || !isKnown() || inSync.synchronous();
+    }
+
+    /** Returns the members of the set. A leader is alone until it has issued one. */
+    private List<NodeId> members() {
+        return isKnown() ? inSync.nodes() : List.of(lastLeader());
+    }
+
+    private NodeId lastLeader() {
+        return logs.history().last().orElseThrow().leader();
+    }
+
+    private Optional<ReplicaStatus> usableReport(NodeId member) {
+        return Optional.ofNullable(reports.get(member)).filter(logs::belongsToLatestLog);
+    }
+
+    /** Returns whether the member has reported a log that still has all entries that made it a member. */
+    private boolean isIntact(NodeId member) {
+        return usableReport(member)
+                .filter(status -> status.doubt()
+                        .map(doubt -> switch (doubt) {
+                            case POWER_FAILURE -> false;
+                            case AGENT_CRASH -> !isSynchronous() || member.equals(lastLeader());
+                            case SERVING -> !isSynchronous();
+                        })
+                        .orElse(true))
+                .isPresent();
+    }
+
+    /** A standby acknowledges entries until the old lease expires. This node takes over only after that time. */
+    private boolean hasFinalReport(NodeId member) {
+        return !isSynchronous()
+                || member.equals(electorate.self())
+                || member.equals(lastLeader())
+                || Optional.ofNullable(campaign.promises().get(member))
+                        .filter(TimedPromise::isAfterFence)
+                        .isPresent();
+    }
+
+    private boolean hasRestartedWithLog(NodeId member) {
+        return Optional.ofNullable(reports.get(member))
+                .filter(status -> status.hasData() && status.doubt().isPresent() && !status.isServing())
+                .isPresent();
+    }
+
+    private String describeLoss(List<NodeId> members) {
+        ReplicaStatus local = reports.getOrDefault(electorate.self(), ReplicaStatus.EMPTY);
+        long version = local.position().version();
+        if (!members.contains(electorate.self())) {
+            return "this node was not in sync with the previous leader: entries after version " + version
+                    + " existed only on " + names(members, ", ");
+        }
+        boolean hasCrashed = local.doubt().equals(Optional.of(Doubt.AGENT_CRASH));
+        return (hasCrashed ? "this node's agent has crashed" : "this host has lost power or crashed")
+                + ", so confirmed entries after version " + version + " may be missing";
+    }
+
+    private String describeRemedy(List<NodeId> members) {
+        List<NodeId> absent =
+                members.stream().filter(node -> !reports.containsKey(node)).toList();
+        if (!absent.isEmpty()) {
+            return "; bring back " + names(absent, " or ");
+        }
+        return usableReport(lastLeader()).filter(ReplicaStatus::isServing).isPresent()
+                ? "; wait until " + lastLeader() + " serves again, or has read its last entries"
+                : "; no node has usable files with the missing entries";
+    }
+
+    private static String names(List<NodeId> nodes, String separator) {
+        return nodes.stream().map(NodeId::name).collect(Collectors.joining(separator));
+    }
+}
