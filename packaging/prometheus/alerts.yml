@@ -135,7 +135,7 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: "There is no synchronous standby; acknowledged changes can be lost if the leader's host fails"
+      summary: "There is no synchronous standby; no node takes over if the leader's host fails"
       command: "mfsha status"
 
   - alert: MfshaOftenUnprotected

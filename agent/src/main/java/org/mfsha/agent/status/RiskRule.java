@@ -89,6 +89,11 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         if (status.pause().isPresent()) {
             return Optional.of("no node takes over while failover is paused");
         }
+        if (!external
+                && status.synchronous().isPresent()
+                && synchronousStandbys().isEmpty()) {
+            return Optional.of("no standby is in sync, so no node would take over from the leader");
+        }
         if (strict && layout.standbys().stream().filter(Member::stores).count() < 2) {
             return Optional.of("the loss of a candidate blocks the clients, because SYNCHRONOUS is strict");
         }
@@ -188,7 +193,6 @@ public record RiskRule(Status status, boolean external, boolean strict) {
     public List<Risk> risksOfApplying() {
         boolean serves = status.leader().isPresent() && !hasProblem(ProblemId.CLIENTS_BLOCKED);
         boolean canReplicate = layout().hasStandby(Member::stores)
-                && !hasProblem(ProblemId.SYNCHRONOUS_FAILED)
                 && status.leader().filter(status::lacksReportOf).isEmpty();
         if (!strict || !serves || canReplicate) {
             return List.of();
@@ -253,8 +257,7 @@ public record RiskRule(Status status, boolean external, boolean strict) {
      * @param epoch the epoch that the command has started
      */
     public boolean hasSecondCopy(long epoch) {
-        boolean synchronous =
-                !external && status.synchronous().isPresent() && !hasProblem(ProblemId.SYNCHRONOUS_FAILED);
+        boolean synchronous = !external && status.synchronous().isPresent();
         if (synchronous) {
             return status.epoch() >= epoch && !synchronousStandbys().isEmpty();
         }

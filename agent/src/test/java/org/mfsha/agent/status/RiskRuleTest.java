@@ -212,19 +212,15 @@ final class RiskRuleTest {
         "r1 remote position=2, false"
     })
     void asynchronousSecondCopyRequiresCandidateWithEntriesOfNewEpoch(String standby, boolean expected) {
-        Status status = status(
-                "m1",
-                "m1 leader position=2, " + standby,
-                ProblemId.SYNCHRONOUS_FAILED.problem(Problem.CLUSTER, "", ""));
+        Status status = status("m1", "m1 leader position=2, " + standby);
 
-        assertThat(new RiskRule(status, false, false).hasSecondCopy(2)).isEqualTo(expected);
+        assertThat(new RiskRule(status, true, false).hasSecondCopy(2)).isEqualTo(expected);
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
         m1 leader, m2 unreachable, w1 witness      | true  | DISK_FAILED        | true
         m1 leader, m2 rebuilding, w1 witness       | true  | DISK_FAILED        | true
-        m1 leader, m2 standby hot, w1 witness      | true  | SYNCHRONOUS_FAILED | true
         m1 leader, m2 standby hot, w1 witness      | true  | DISK_FAILED        | false
         m1 leader, m2 rebuilding sync, w1 witness  | true  | DISK_FAILED        | false
         m1 leader, m2 unreachable, w1 witness      | true  | CLIENTS_BLOCKED    | false
@@ -242,6 +238,7 @@ final class RiskRuleTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', emptyValue = "", textBlock = """
             m1 leader, m2 standby hot sync, w1 witness          | quorum   | true  | ''
+            m1 leader, m2 standby hot, m3 standby hot           | quorum   | false | ''
             m1 leader, m2 unreachable, m3 standby hot sync      | quorum   | false | no-spare-vote
             m1 leader, m2 unreachable, m3 standby hot           | external | true  | ''
             m1 leader, m2 standby hot sync, w1 unreachable      | quorum   | false | no-spare-vote
