@@ -45,7 +45,7 @@ public final class Eligibility {
         CONFIG_OUTDATED(Kind.DANGER),
         CLOCK_WRONG(Kind.DANGER),
         MOOSEFS_OUTDATED(Kind.DANGER),
-        /** Only in strict mode, because the node would acknowledge changes that no standby has. */
+        /** The node's mfsmaster would acknowledge changes that no standby has. */
         INTERPOSER_INACTIVE(Kind.DANGER),
         /** Found by the election, which also enforces it. */
         ENTRIES_MISSING(Kind.DANGER),
