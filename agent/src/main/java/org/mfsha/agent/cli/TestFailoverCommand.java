@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 final class TestFailoverCommand extends AgentCommand {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(15);
 
-    /** MooseFS needs five minutes or more to replace a missing copy of a chunk. */
+    /** MooseFS needs a minute or more to replace a missing copy of a chunk. */
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(10);
 
     private static final Duration TAKEOVER_TIMEOUT = Duration.ofMinutes(3);

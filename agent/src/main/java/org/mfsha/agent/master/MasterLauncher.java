@@ -61,6 +61,9 @@ import org.mfsha.moosefs.wire.MooseVersion;
  *   <li>{@code CHUNKS_WRITE_REP_LIMIT} is 0 for the same period with MooseFS 3. The end of a write starts a replication
  *       regardless of the delay, even to a chunkserver that has yet to register its copy. That replication fails, and
  *       mfsmaster forgets the copy (chunks.c, chunk_unlock and chunk_got_replicate_status, 3.0.117).
+ *   <li>{@code CHUNKS_LOOP_MIN_TIME} is a minute unless the operator has set it. Only that loop repairs a chunk whose
+ *       new version has reached no copy (chunks.c, chunk_do_jobs), and a mount retries for only two minutes. MooseFS's
+ *       repair queue can lose such a chunk in a takeover, or while only placeholder chunkservers are connected.
  *   <li>The setting of each {@link StartupTimer} is overridden until {@link #endOverride}.
  *   <li>{@code CHANGELOG_SAVE_MODE} is 1 unless the operator chose 2. mfsmaster then writes each entry before it
  *       continues, so the changelog of a crashed master contains every acknowledged operation.
@@ -70,6 +73,9 @@ public final class MasterLauncher {
     private static final Logger LOG = System.getLogger(MasterLauncher.class.getName());
 
     private static final String NEVER_SECONDS = "1000000000";
+    /** MINLOOPTIME in chunks.c, 3.0.117 and 4.59.2. */
+    private static final String SHORTEST_LOOP_SECONDS = "60";
+
     private static final long GUARD_TIMEOUT_SECONDS = 5;
     /** The kernel needs some time to free the memory of a large mfsmaster that was killed. */
     private static final Duration ORPHAN_EXIT_TIMEOUT = Duration.ofSeconds(30);
@@ -483,6 +489,9 @@ public final class MasterLauncher {
                         .filter(known -> known.major() < 4)
                         .isPresent()) {
             overrides.put(MasterConfigFile.CHUNKS_WRITE_REP_LIMIT, "0,0,0,0");
+        }
+        if (configured.value(MasterConfigFile.CHUNKS_LOOP_MIN_TIME).isEmpty()) {
+            overrides.put(MasterConfigFile.CHUNKS_LOOP_MIN_TIME, SHORTEST_LOOP_SECONDS);
         }
         latestConfigured = configured;
         for (StartupTimer timer : StartupTimer.values()) {

@@ -168,7 +168,7 @@ record Fault(String description, FaultAction inject, FaultAction revert) {
 
     /**
      * Creates sparse files, and purges them. The chunk loop of mfsmaster then deletes their chunks at an even rate for
-     * five minutes ({@code CHUNKS_LOOP_MIN_TIME}).
+     * one pass ({@code CHUNKS_LOOP_MIN_TIME}).
      */
     static Fault purge() {
         return step(PURGED_FILES * CHUNKS_PER_PURGED_FILE + " chunks are purged", topology -> {

@@ -37,7 +37,6 @@ class RevertedChunksLabTest {
         var site = new SmallSite(2, 1, false, false, 0);
         try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 0, 1), prepared -> {
             site.prepare(prepared.lab());
-            prepared.shortenChunkLoop();
             for (String node : List.of("m1", "m2", "w1")) {
                 // The write must reach mfsmaster before the lease expires.
                 prepared.set(node, "LEASE_MILLIS", "3000");

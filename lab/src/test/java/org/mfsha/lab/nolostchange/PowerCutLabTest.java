@@ -70,7 +70,6 @@ class PowerCutLabTest {
     /** A cut can lose the entry that increases a chunk's version. Its writer then waits for the chunk loop. */
     private void start(FileSystem type, int chunkservers, int clients) throws Exception {
         cluster = Cluster.start(Cluster.spec().withHosts(2, 1, chunkservers, clients), prepared -> {
-            prepared.shortenChunkLoop();
             type.assign(prepared.lab());
         });
         lab = cluster.lab();

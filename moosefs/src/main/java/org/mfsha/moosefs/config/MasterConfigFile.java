@@ -28,6 +28,9 @@ public final class MasterConfigFile {
     /** Delays chunk replication after mfsmaster starts. Reloaded on SIGHUP (chunks.c, chunk_load_cfg_common). */
     public static final String REPLICATIONS_DELAY_INIT = "REPLICATIONS_DELAY_INIT";
 
+    /** The shortest time for one pass over all chunks, in seconds. The default is 300 (chunks.c). */
+    public static final String CHUNKS_LOOP_MIN_TIME = "CHUNKS_LOOP_MIN_TIME";
+
     /** Limits the concurrent replications to one chunkserver. Reloaded on SIGHUP (chunks.c, chunk_reload). */
     public static final String CHUNKS_WRITE_REP_LIMIT = "CHUNKS_WRITE_REP_LIMIT";
 
