@@ -62,7 +62,7 @@ SUITES = [
     ),
     Suite("short-pause", "applications notice a takeover only as a short pause", ("scripts/setup --qemu",)),
     Suite(
-        "no-lost-change", "the new leader has every confirmed change of the metadata, or reports the loss",
+        "no-lost-change", "the new leader has every confirmed change of the metadata",
         ("scripts/check-host --disks",),
     ),
     Suite(

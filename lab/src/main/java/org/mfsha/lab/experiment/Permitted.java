@@ -32,16 +32,6 @@ enum Permitted {
             DESIGN,
             "a power cut of all nodes loses the changes that the last candidate had not synced",
             fault -> fault.replication() != Replication.PLAIN && fault.kind().cutsAllNodes()),
-    LAGGING_STANDBY_LOSS(
-            DEFECT,
-            "with SYNCHRONOUS = on, a standby takes over after an unstable link has ended its synchronous replication",
-            fault -> fault.replication() == Replication.ON && fault.kind().loss == Loss.DURING_FAULT),
-    LONE_LEADER_LOSS(
-            DEFECT,
-            "with SYNCHRONOUS = on, a leader that is alone after a command is replaced when it loses power",
-            fault -> fault.replication() == Replication.ON
-                    && fault.kind().loss == Loss.UNSYNCED
-                    && !fault.kind().cutsAllNodes()),
     ERROR_AFTER_LOSS(
             MOOSEFS, "an operation fails on a file whose permitted loss the round has found", Permitted::mayLose),
     STALE_READ_AFTER_LOSS(
@@ -102,18 +92,13 @@ enum Permitted {
             MOOSEFS,
             "mfsmaster exits on the host whose disk the fault has filled",
             fault -> Set.of(FaultKind.DISK_FULL, FaultKind.STANDBY_DISK_FULL).contains(fault.kind())),
-    UNBOUNDED_HISTORY(
-            DEFECT,
-            "the history and the directory lost grow with the takeovers; only the soak test measures that",
-            OutageBounds::mayReplaceLeader),
     CORRECTED_STALE_READS(CONTROL, "the first read of a counter overtakes its cache invalidation", _ -> true),
     CORRECTED_SHARED_READS(CONTROL, "a read of a shared file overtakes its cache invalidation", _ -> true),
     LASTING_RESIZED_READS(CONTROL, "a mount keeps old data or an old size after another one has truncated", _ -> true),
     APPEND_GAPS(CONTROL, "an unused reservation leaves zeros before appended data", _ -> true);
 
     /** The cases in which a confirmed change is lost. */
-    static final List<Permitted> LOSSES =
-            List.of(POWER_CUT_LOSS, ASYNCHRONOUS_LOSS, LAGGING_STANDBY_LOSS, LONE_LEADER_LOSS);
+    static final List<Permitted> LOSSES = List.of(POWER_CUT_LOSS, ASYNCHRONOUS_LOSS);
 
     /** The justification of a case. */
     enum Basis {

@@ -51,21 +51,8 @@ class InvariantCheckerTest {
     }
 
     @Test
-    void permitsFurtherLossesWithDefaultSettingsOnlyAsOpenDefects() {
-        Set<FaultKind> kinds = kindsThatAcceptLoss(Replication.ON);
-        kinds.removeAll(POWER_CUTS_OF_ALL);
-
-        assertThat(kinds)
-                .containsExactly(
-                        FaultKind.LINK_FLAPS,
-                        FaultKind.PACKET_LOSS,
-                        FaultKind.HOST_LOST_DURING_COMMAND,
-                        FaultKind.STANDBY_LOST_DURING_COMMAND);
-        scenario.missing = List.of(lost(FAULT_START));
-        assertThat(kinds)
-                .allSatisfy(kind -> assertThat(verdict(kind).permitted().keySet())
-                        .singleElement()
-                        .matches(reason -> reason.basis == Permitted.Basis.DEFECT));
+    void permitsLossWithDefaultSettingsOnlyInPowerCutOfAllNodes() {
+        assertThat(kindsThatAcceptLoss(Replication.ON)).containsExactlyElementsOf(POWER_CUTS_OF_ALL);
     }
 
     @Test
@@ -294,7 +281,8 @@ class InvariantCheckerTest {
     }
 
     @Test
-    void permitsLossWhileLeaderLinkFlapsButNotAfterwards() {
+    void permitsAsynchronousLossWhileLeaderLinkFlapsButNotAfterwards() {
+        scenario.replication = Replication.ASYNCHRONOUS;
         scenario.lastListening = FAULT_END + 10 * SECOND;
         scenario.missing = List.of(lost(FAULT_END));
         assertThat(violations(FaultKind.LINK_FLAPS)).isEmpty();
