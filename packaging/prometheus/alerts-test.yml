@@ -106,6 +106,60 @@ tests:
   alert_rule_test:
   - { eval_time: 4m, alertname: MfshaNoLeader }
 
+- name: Prometheus cannot scrape m2, which takes over after five minutes and fails after ten
+  interval: 15s
+  input_series:
+  - series: 'mfsha_info{job="mfsha", instance="m1", node="m1"}'
+    values: '1x60'
+  - series: 'mfsha_info{job="mfsha", instance="w1", node="w1"}'
+    values: '1x60'
+  - series: 'mfsha_leader{job="mfsha", instance="m1"}'
+    values: '1x19 0x40'
+  - series: 'mfsha_lease_remaining_seconds{job="mfsha", instance="m1"}'
+    values: '0.4x19 0x40'
+  - series: 'mfsha_replication_lag_entries{job="mfsha", instance="m1"}'
+    values: '0x39 stale'
+  - series: 'mfsha_peer_reachable{job="mfsha", instance="m1", peer="m2"}'
+    values: '1x60'
+  - series: 'mfsha_peer_reachable{job="mfsha", instance="m1", peer="w1"}'
+    values: '1x60'
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: MfshaNodeNotScraped
+    exp_alerts:
+    - exp_labels: { severity: warning, job: mfsha, peer: m2 }
+      exp_annotations:
+        summary: "The agent on m2 is running, but Prometheus does not get its metrics; check the targets, HTTP_PORT and the firewall"
+        command: "mfsha doctor"
+  - { eval_time: 9m, alertname: MfshaNoLeader }
+  - eval_time: 11m
+    alertname: MfshaNoLeader
+    exp_alerts:
+    - exp_labels: { severity: critical, job: mfsha }
+      exp_annotations:
+        summary: "No MooseFS master is serving; clients are blocked"
+        command: "mfsha status"
+
+- name: Prometheus cannot scrape m2, and the leader m1 does not serve
+  interval: 15s
+  input_series:
+  - series: 'mfsha_leader{job="mfsha", instance="m1"}'
+    values: '0x10'
+  - series: 'mfsha_lease_remaining_seconds{job="mfsha", instance="m1"}'
+    values: '0.4x10'
+  - series: 'mfsha_replication_lag_entries{job="mfsha", instance="m1"}'
+    values: '0x10'
+  - series: 'mfsha_peer_reachable{job="mfsha", instance="m1", peer="m2"}'
+    values: '1x10'
+  alert_rule_test:
+  - eval_time: 1m
+    alertname: MfshaNoLeader
+    exp_alerts:
+    - exp_labels: { severity: critical, job: mfsha }
+      exp_annotations:
+        summary: "No MooseFS master is serving; clients are blocked"
+        command: "mfsha status"
+
 - name: all agents of one of two clusters become unreachable after a minute
   interval: 10s
   input_series:

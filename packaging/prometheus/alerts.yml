@@ -18,11 +18,26 @@ groups:
   interval: 5s
   rules:
 
+  # The nodes whose agents are running, but whose metrics are missing.
+  - record: mfsha:unscraped_nodes
+    expr: >-
+      max by (job, peer) (mfsha_peer_reachable) == 1
+      unless on (job, peer) label_replace(mfsha_info, "peer", "$1", "node", "(.*)")
+
+  # The clusters whose leader is such a node. A lag is reported only while a leader is reachable.
+  - record: mfsha:unscraped_leader
+    expr: >-
+      max by (job) (mfsha:unscraped_nodes)
+      and on (job) (mfsha_replication_lag_entries or mfsha_peer_replication_lag_entries)
+      unless on (job) mfsha_lease_remaining_seconds > 0
+
   # ---------------------------------------------------------------- critical: clients are blocked or at risk
 
   - alert: MfshaNoLeader
     # Before the first election, an mfsmaster that waits for its adoption may be serving.
-    expr: max by (job) (mfsha_leader) == 0 unless max by (job) (max_over_time(mfsha_epoch[1d])) == 0
+    expr: >-
+      max by (job) (mfsha_leader) == 0 unless max by (job) (max_over_time(mfsha_epoch[1d])) == 0
+      unless mfsha:unscraped_leader
     for: 20s
     labels:
       severity: critical
@@ -35,7 +50,7 @@ groups:
     expr: >-
       max by (job) (mfsha_problems{severity="critical", impact="outage"}) > 0
       or (max by (job) (max_over_time(mfsha_problems{severity="critical", impact="outage"}[30s])) > 0
-      and max by (job) (mfsha_leader) == 0)
+      and max by (job) (mfsha_leader) == 0 unless mfsha:unscraped_leader)
     for: 20s
     labels:
       severity: critical
@@ -100,6 +115,15 @@ groups:
     annotations:
       summary: "No other node can reach {{ $labels.peer }}"
       command: "systemctl status mfsha"
+
+  - alert: MfshaNodeNotScraped
+    expr: mfsha:unscraped_nodes
+    for: 2m
+    labels:
+      severity: warning
+    annotations:
+      summary: "The agent on {{ $labels.peer }} is running, but Prometheus does not get its metrics; check the targets, HTTP_PORT and the firewall"
+      command: "mfsha doctor"
 
   - alert: MfshaUnplannedTakeover
     expr: max by (job) (increase(mfsha_takeovers_total{reason=~"lease-lost|master-lost|cold-start"}[15m])) > 0
