@@ -94,7 +94,9 @@ final class Leader extends Role {
     long nextDeadline() {
         return Math.min(
                 state.leadership.map(Leader::leadershipDeadline).orElse(NEVER),
-                state.resignationNotice.map(Notice::nextAt).orElse(NEVER));
+                state.resignationNotice
+                        .map(notice -> Math.min(notice.nextAt(), notice.until()))
+                        .orElse(NEVER));
     }
 
     private static long leadershipDeadline(LeaderState leadership) {
