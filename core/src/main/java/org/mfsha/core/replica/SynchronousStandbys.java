@@ -170,6 +170,11 @@ public final class SynchronousStandbys {
                 .orElse(Long.MAX_VALUE);
     }
 
+    /** Returns whether this leader holds its first replies for a standby that is about to connect. */
+    public boolean isStarting() {
+        return isStarting;
+    }
+
     /** Returns whether acknowledgements are needed: the mode is not off, or a standby is still awaited. */
     public boolean needsAcks() {
         return mode != Mode.OFF || !awaited.isEmpty();

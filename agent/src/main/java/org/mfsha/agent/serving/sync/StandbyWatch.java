@@ -35,7 +35,10 @@ import org.mfsha.linux.net.Interposer;
 public final class StandbyWatch implements LeaderTask {
     private static final Logger LOG = System.getLogger(StandbyWatch.class.getName());
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
-    private static final long RETRY_MILLIS = 100;
+    private static final Duration RETRY_INTERVAL = Duration.ofMillis(100);
+
+    /** Replaces both intervals while all clients wait for the first standby after a takeover. */
+    private static final Duration STARTING_INTERVAL = Duration.ofMillis(10);
 
     /** No longer than the acknowledgement timeout, so that clients wait only that long for a failed host. */
     private static final long RESPONSIVE_MILLIS = SyncReplication.ACK_TIMEOUT.toMillis();
@@ -100,7 +103,7 @@ public final class StandbyWatch implements LeaderTask {
                 Workers.startWhenPossible("acks-" + standby, () -> keepSubscribed(standby));
             }
         }
-        return Optional.of(CHECK_INTERVAL);
+        return Optional.of(sync.isStarting() ? STARTING_INTERVAL : CHECK_INTERVAL);
     }
 
     private Set<NodeId> otherCandidates() {
@@ -126,7 +129,8 @@ public final class StandbyWatch implements LeaderTask {
             while (needsAcks() && otherCandidates().contains(standby)) {
                 if (!runSubscription(standby)) {
                     sync.onDisconnected(standby);
-                    boolean _ = closed.await(RETRY_MILLIS, TimeUnit.MILLISECONDS);
+                    Duration delay = sync.isStarting() ? STARTING_INTERVAL : RETRY_INTERVAL;
+                    boolean _ = closed.await(delay.toMillis(), TimeUnit.MILLISECONDS);
                 }
             }
         } finally {

@@ -140,6 +140,11 @@ public final class SyncReplication {
         });
     }
 
+    /** Returns whether the first replies after a takeover are held for a standby that is about to connect. */
+    synchronized boolean isStarting() {
+        return standbys.isStarting();
+    }
+
     /** Returns whether acknowledgements are needed: the mode is not off, or a standby is still synchronous. */
     public synchronized boolean needsAcks() {
         return standbys.needsAcks();
