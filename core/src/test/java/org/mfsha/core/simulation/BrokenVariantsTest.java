@@ -25,8 +25,9 @@ final class BrokenVariantsTest {
      * Seeds, tried first, that exposed variants which rarely cause a violation. A change to the random choices of the
      * simulation makes these tests search for longer; the list can then be updated.
      */
-    private static final List<Long> KNOWN_VIOLATING_SEEDS =
-            List.of(755L, 823L, 853L, 873L, 1_502L, 1_509L, 1_542L, 1_552L, 1_573L, 1_625L, 1_660L, 3_294L, 4_774L);
+    private static final List<Long> KNOWN_VIOLATING_SEEDS = List.of(
+            98L, 237L, 755L, 799L, 823L, 853L, 873L, 1_004L, 1_502L, 1_509L, 1_542L, 1_552L, 1_573L, 1_625L, 1_660L,
+            3_294L, 4_774L);
 
     private static final String PAUSE_VIOLATED = "(S[123]|L2).*";
 
