@@ -106,8 +106,13 @@ static bool is_first_mark_released(const struct connection *connection, const st
     return connection->mark_count > 0 && clearance->has_lease && connection->marks[0].version <= clearance->version;
 }
 
-static bool is_overdue(const struct connection *connection, int64_t now) {
+static bool has_expired_mark(const struct connection *connection, int64_t now) {
     return connection->mark_count > 0 && now - connection->marks[0].since >= MAX_HOLD;
+}
+
+/* Returns whether a connection must be closed. A mount would then repeat the requests that have been executed. */
+static bool is_overdue(const struct connection *connection, int64_t now) {
+    return has_expired_mark(connection, now) && !(connection->role == CLIENT && connection->client.has_session);
 }
 
 /* Returns whether a write that has stopped at the first mark would now have another result. */
@@ -123,6 +128,9 @@ static void remove_first_mark(struct connection *connection) {
 static void clear_marks(struct connection *connection, const struct clearance *clearance) {
     while (is_first_mark_released(connection, clearance)) {
         connection->cleared = connection->marks[0].offset;
+        if (has_expired_mark(connection, clearance->now)) {
+            connection->expired = connection->cleared;
+        }
         REPORT(status->waited, status->waited + clearance->now - connection->marks[0].since);
         REPORT(status->waits, status->waits + 1);
         remove_first_mark(connection);
@@ -278,25 +286,59 @@ ssize_t connection_write_entries(struct connection *connection, const struct iov
     return connection->sent > start || count == 0 ? connection->sent - start : -1;
 }
 
-static bool may_send(const struct connection *connection, const struct iovec *part, int64_t now) {
-    return connection->role == CHUNKSERVER ? chunkserver_may_send(connection, part, now)
-                                           : message_type(part) != DISCARDED;
+/* Returns whether a message that starts at an offset grants a chunk lock which may expire during the write. */
+static bool is_expired_grant(const struct connection *connection, const struct iovec *part, int64_t offset) {
+    return offset < connection->expired && message_type(part) == MATOCL_FUSE_WRITE_CHUNK
+        && part->iov_len > HEADER_BYTES + STATUS_REPLY_BYTES;
 }
 
-/* Like send_parts, but a command that is deferred and a reply that is discarded count as sent. */
+/*
+ * Replies in place of a grant that the chunk is locked, whereupon the mount asks again (writedata.c, write_worker;
+ * 3.0.117 to 4.59.2). Returns false, with errno set, if an earlier message of the library is still unsent.
+ */
+static bool refuse_grant(struct connection *connection, const struct iovec *part) {
+    if (!flush_own(connection)) {
+        return false;
+    }
+    connection->own_length = HEADER_BYTES + STATUS_REPLY_BYTES;
+    memcpy(connection->own, part->iov_base, connection->own_length);
+    memcpy(connection->own + 4, &(uint32_t) {htobe32(STATUS_REPLY_BYTES)}, sizeof(uint32_t));
+    connection->own[connection->own_length - 1] = STATUS_LOCKED;
+    flush_own(connection);
+    return true;
+}
+
+static bool may_send(const struct connection *connection, const struct iovec *part, int64_t offset, int64_t now) {
+    return connection->role == CHUNKSERVER
+        ? chunkserver_may_send(connection, part, now)
+        : message_type(part) != DISCARDED && !is_expired_grant(connection, part, offset);
+}
+
+/* Returns the number of parts at the start that are sent unchanged. */
+static int count_passing(const struct connection *connection, const struct iovec *parts, int count, int64_t now) {
+    int passing = 0;
+    for (int64_t offset = connection->sent; passing < count; offset += (int64_t) parts[passing++].iov_len) {
+        if ((passing > 0 || !connection->in_message) && !may_send(connection, &parts[passing], offset, now)) {
+            break;
+        }
+    }
+    return passing;
+}
+
+/* Like send_parts, but a command that is deferred and a reply that is discarded or replaced count as sent. */
 static int send_messages(struct connection *connection, const struct iovec *parts, int count, int64_t now) {
     int done = 0;
     while (done < count) {
-        int passing = connection->in_message ? 1 : 0;
-        while (done + passing < count && may_send(connection, &parts[done + passing], now)) {
-            passing++;
-        }
+        const int passing = count_passing(connection, parts + done, count - done, now);
         if (passing > 0) {
             int sent = send_parts(connection, parts + done, passing, now);
             if (sent < passing) {
                 return sent < 0 && done == 0 ? -1 : done + (sent < 0 ? 0 : sent);
             }
             done += sent;
+        } else if (is_expired_grant(connection, &parts[done], connection->sent)
+            && !refuse_grant(connection, &parts[done])) {
+            return done == 0 ? -1 : done;
         } else if (connection->role != CHUNKSERVER || chunkserver_defer(connection, &parts[done])) {
             connection->sent += (int64_t) parts[done++].iov_len;
         } else {
@@ -331,6 +373,8 @@ ssize_t connection_write(struct connection *connection, const struct iovec *part
         errno = ETIMEDOUT;
         return -1;
     }
+    /* A client that reads slowly could otherwise give new output the age of an old mark, and so feign a long hold. */
+    clear_marks(connection, &clearance);
     const int64_t offered = mark_new_output(connection, parts, count, &clearance);
     clear_marks(connection, &clearance);
     if (connection->role == CHUNKSERVER && clearance.has_lease) {

@@ -72,6 +72,7 @@ enum {
     CLTOMA_FUSE_READDIR = 428,
     CLTOMA_FUSE_OPEN = 430,
     CLTOMA_FUSE_READ_CHUNK = 432,
+    MATOCL_FUSE_WRITE_CHUNK = 435,
     CLTOMA_FUSE_APPEND_SLICE = 438,
     CLTOMA_FUSE_UNDEL = 458,
     CLTOMA_FUSE_PURGE = 460,
@@ -89,6 +90,7 @@ enum {
 #define DISCARDED UINT32_MAX
 
 #define STATUS_OK 0
+#define STATUS_LOCKED 11
 #define STATUS_REPLY_BYTES 5 /* id:32 status:8 */
 #define ATTRIBUTE_BYTES 36
 
@@ -105,9 +107,10 @@ enum {
 #define MILLISECOND INT64_C(1000000)
 
 /*
- * A connection whose output is held for this long is closed. A held reply may grant the lock on a chunk for 120 s
- * (LOCKTIMEOUT in chunks.c), and the write that follows can take 81 s (writedata.c). mfsmaster could otherwise copy the
- * chunk in the middle of that write. It also gives up commands to chunkservers after 120 s.
+ * A held reply may grant the lock on a chunk for 120 s (LOCKTIMEOUT in chunks.c), and the write that follows can take
+ * 81 s (writedata.c). After this time, the mount gets a refusal instead, because mfsmaster could otherwise copy the
+ * chunk in the middle of that write. A connection without a session is closed, because mfsmaster gives up its commands
+ * to a chunkserver after 120 s.
  */
 #define MAX_HOLD (35000 * MILLISECOND)
 
@@ -267,6 +270,7 @@ struct connection {
     int64_t written_at;
     int64_t sent;    /* the offset up to which mfsmaster's writes have succeeded */
     int64_t cleared; /* the offset up to which they may succeed */
+    int64_t expired; /* the offset up to which the output has been held for MAX_HOLD */
     int mark_count;
     struct mark marks[MAX_MARKS];
 

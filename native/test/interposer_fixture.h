@@ -301,7 +301,7 @@ static const struct kind {
     uint32_t type, payload;
 } KINDS[] = {{"nop", 0, 0}, {"client_nop", 0, 4}, {"list_reply", 104, 1}, {"master_ack", 104, 17}, {"create", 110, 12},
     {"delete", 120, 12}, {"deleted", 121, 9}, {"duplicate", 130, 24}, {"set_version", 140, 16}, {"duptrunc", 170, 28},
-    {"registered", 401, 12}, {"reply", 403, 12}, {"large", 403, 200003}};
+    {"registered", 401, 12}, {"reply", 403, 12}, {"large", 403, 200003}, {"grant", 435, 40}, {"locked", 435, 5}};
 
 static void encode(uint8_t *bytes, uint64_t value, int length) {
     for (int i = 0; i < length; i++) {

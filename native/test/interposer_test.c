@@ -359,6 +359,40 @@ static void output_that_was_held_for_too_long_is_never_sent(void) {
     CHECK(client->error == ETIMEDOUT && server->error == ETIMEDOUT && got(client, "") && got(server, ""));
 }
 
+static void mount_stays_connected_and_gets_a_refusal_for_an_expired_grant(void) {
+    for (size_t space = 1; space < 64; space++) {
+        connection_find(client->fd)->client.has_session = true;
+        const int64_t version = log_entry();
+        offer(client, "reply:1 grant:200000000 grant:300000000 reply:4");
+        pass_time(MAX_HOLD);
+        const int64_t next = log_entry();
+        offer(client, "grant:5");
+        client->space = space;
+        ack(0, version);
+        client->space = UNLIMITED;
+        ack(0, next);
+        turn();
+        CHECK(client->error == 0 && got(client, "reply:1 locked:20b000000 locked:30b000000 reply:4 grant:5"));
+    }
+}
+
+static void client_that_reads_slowly_cannot_feign_a_long_hold(void) {
+    struct observation seen;
+    client->space = 0;
+    for (int i = 0; i < MAX_MARKS; i++) {
+        log_entry();
+        offer(client, "reply");
+    }
+    send_signed_ack(0, next_version, standby_keys[0]);
+    test_time += MAX_HOLD - SECOND;
+    client->space = UNLIMITED;
+    log_entry();
+    offer(client, "reply");
+    turn();
+    control_observe(&agent, &seen);
+    CHECK(seen.held_since == test_time);
+}
+
 /* Signals. The first descriptor of the fixture's main loop is a listener, which a connection makes readable. */
 
 static void raise_signal(void) {
@@ -903,6 +937,8 @@ int main(void) {
     RUN(chunkserver_gets_keep_alives_only_after_it_is_accepted);
     RUN(keep_alives_and_releases_continue_during_a_long_operation);
     RUN(output_that_was_held_for_too_long_is_never_sent);
+    RUN(mount_stays_connected_and_gets_a_refusal_for_an_expired_grant);
+    RUN(client_that_reads_slowly_cannot_feign_a_long_hold);
     RUN(signal_and_new_requests_wait_until_the_held_replies_are_sent);
     RUN(signal_does_not_wait_for_a_steady_stream_of_later_commands);
     RUN(signal_waits_for_at_most_a_second);

@@ -22,6 +22,7 @@ import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.linux.BootClock;
+import org.mfsha.agent.serving.health.LostReplies;
 
 /**
  * Holds the leader's lease and its mfsmaster process, and passes each change of the lease to the guard. No method
@@ -48,6 +49,9 @@ public final class MasterLease {
 
     /** Whether the guard of {@link #process} enforces the lease, and must therefore receive every renewal. */
     private volatile boolean guardArmed;
+
+    /** Whether clients may have connected to {@link #process}. */
+    private volatile boolean hasClients;
 
     /** Whether the agent is shutting down, and has asked mfsmaster to exit. */
     private volatile boolean exitExpected;
@@ -79,6 +83,7 @@ public final class MasterLease {
     void attach(GuardedMaster master) {
         process = Optional.of(master);
         guardArmed = false;
+        hasClients = false;
         master.onGuardSuspended(events::guardSuspended);
     }
 
@@ -129,10 +134,31 @@ public final class MasterLease {
         };
     }
 
-    /** Changes the expiry of the lease, if this node is the leader. */
+    /** Records that clients may have connected to the attached mfsmaster. */
+    void onServing() {
+        hasClients = true;
+    }
+
+    /**
+     * Changes the expiry of the lease, if this node is the leader. If a renewal comes too late for the clients, this
+     * kills mfsmaster, whose exit is reported to the core like any other. There is then no {@link #armedProcess}.
+     */
     void updateLease(LongUnaryOperator change) {
-        lease.updateAndGet(current -> current.map(old -> new Lease(old.epoch(), change.applyAsLong(old.untilNanos()))));
+        Optional<Lease> before = requireNonNull(lease.getAndUpdate(
+                current -> current.map(old -> new Lease(old.epoch(), change.applyAsLong(old.untilNanos())))));
+        if (hasClients && before.isPresent() && !LostReplies.mayResume(before.get().untilNanos(), BootClock.nanos())) {
+            armedProcess().ifPresent(this::killInsteadOfResuming);
+        }
         leaseChanged.offer(true);
+    }
+
+    private void killInsteadOfResuming(GuardedMaster master) {
+        guardArmed = false;
+        LOG.log(
+                Level.WARNING,
+                "killing mfsmaster instead of resuming it, because its clients may have lost their connections;"
+                        + " a takeover will recover them");
+        killAndClose(master);
     }
 
     Optional<GuardedMaster> armedProcess() {
@@ -159,12 +185,14 @@ public final class MasterLease {
     /** Kills a hung mfsmaster. Its exit is reported to the core like any other. */
     public void killHungMaster(String reason) {
         LOG.log(Level.ERROR, "killing mfsmaster because it is hung: {0}", reason);
-        // The guard may hang too, and would then ignore its command "kill". close() ends it in either case.
-        process.ifPresent(master -> {
-            if (!Workers.startWhenPossible("kill-mfsmaster", master::close)) {
-                master.kill();
-            }
-        });
+        process.ifPresent(MasterLease::killAndClose);
+    }
+
+    /** The guard may hang, and would then ignore its command "kill". close() ends it in either case. */
+    private static void killAndClose(GuardedMaster master) {
+        if (!Workers.startWhenPossible("kill-mfsmaster", master::close)) {
+            master.kill();
+        }
     }
 
     /** Makes the serving mfsmaster crash, to test the failover. Returns false if none is serving. */

@@ -355,6 +355,7 @@ public final class Takeover {
         GuardedMaster master = standby.master();
         MasterLauncher launcher = host.launcher();
         Instant listeningAt = Instant.ofEpochMilli(System.currentTimeMillis());
+        lease.onServing();
 
         // The proxy admits the clients only when mfsmaster has their append reservations.
         AppendReservations restored = recovery.isProxying()

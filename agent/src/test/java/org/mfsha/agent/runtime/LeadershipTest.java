@@ -28,6 +28,8 @@ import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message;
 import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.linux.BootClock;
+import java.util.concurrent.TimeUnit;
 
 /** Tests the actions of the core from a successful takeover until the node has stopped serving. */
 final class LeadershipTest {
@@ -103,6 +105,20 @@ final class LeadershipTest {
         node.execute(new Action.Resume(later));
         node.awaitIdle();
         assertThat(node.calls.all()).containsSubsequence("guard resume " + later, "announce");
+    }
+
+    @Test
+    void killsMasterInsteadOfResumingItIfItsMountsMayHaveReconnected() throws Exception {
+        lead();
+        node.execute(new Action.ShortenLease(2, 7, BootClock.nanos() - TimeUnit.SECONDS.toNanos(6)));
+        assertThat(node.nextEvent()).isEqualTo(new Event.LeaseShortened(2, 7));
+        node.execute(new Action.Suspend());
+
+        node.execute(new Action.Resume(later));
+
+        node.awaitIdle();
+        assertThat(node.calls.all()).doesNotContain("guard resume " + later);
+        assertThat(node.nextEvent()).isInstanceOf(Event.MasterLost.class);
     }
 
     @Test

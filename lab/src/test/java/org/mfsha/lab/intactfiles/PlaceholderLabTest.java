@@ -243,8 +243,11 @@ class PlaceholderLabTest {
             Path file = lab.mount("client1").resolve("file");
             Future<Path> held = site.submit(() -> Files.createFile(file));
 
-            Thread.sleep(Duration.ofSeconds(40)); // The interposer closes a held connection after 35 s.
+            Thread.sleep(Duration.ofSeconds(40)); // The interposer closes a held chunkserver after 35 s.
+            // Without the pause, the lease would expire for so long that the agent replaces mfsmaster.
+            assertThat(cluster.mfsha(leader, "pause")).returns(0, Commands.Result::exit);
             lab.freezeFor(leader, ProcessSelector.AGENT, Duration.ofSeconds(15));
+            assertThat(cluster.mfsha(leader, "resume")).returns(0, Commands.Result::exit);
             cluster.setSynchronousMode("on", List.of(leader));
 
             site.cluster().awaitPlaceholders(2);
