@@ -380,7 +380,7 @@ bool admission_discards(const struct connection *connection, const struct iovec 
 void loans_set_channel(int fd);
 void loans_on_session(struct connection *connection, int64_t reply_end);
 void loans_report_append(uint32_t session, uint32_t inode);
-void loans_lend(struct connection *connection, const struct clearance *clearance);
+void loans_lend(struct connection *connection);
 struct pollfd loans_descriptor(void);
 void loans_receive(int64_t now);
 

@@ -27,7 +27,7 @@ static int64_t last_loan_serial;
 /* An answer for which the channel had no room, if its kind is not 0. No further offer is read meanwhile. */
 static struct loan_message unsent_answer;
 
-/* Whether the channel was full in this iteration of the main loop. */
+/* Whether a loan has failed in this iteration of the main loop, for example because the channel was full. */
 static bool is_congested;
 
 /* The appends that were last reported, by hash. Each has a session in its upper half, and an inode in the lower one. */
@@ -61,29 +61,15 @@ static bool send_if_room(const struct loan_message *message, const int *fds, siz
     return send_to_proxy(message, fds, count);
 }
 
-/* Sends a message that cannot wait. If it is lost, the proxy learns that from the status page. */
-static void report_to_proxy(struct loan_message message) {
-    if (!send_to_proxy(&message, NULL, 0)) {
-        STORE(status->lost_reports, status->lost_reports + 1);
-    }
-}
-
-static void serve_directly(struct connection *connection) {
-    connection->loan.state = DIRECT;
-    report_to_proxy((struct loan_message) {.kind = LOAN_BYPASSED, .session = connection->client.session});
-}
-
-/* Handles the reply that accepts a client's session, when mfsmaster first offers it. It ends at the given offset. */
+/*
+ * Handles the reply that accepts a client's session, when mfsmaster first offers it. It ends at the given offset.
+ *
+ * A mount sends no request before that reply. The proxy would miss one, so such a client waits until the lending ends.
+ */
 void loans_on_session(struct connection *connection, int64_t reply_end) {
-    if (LOAD(control->proxy_until) == 0) {
-        return;
-    }
-    if (client_awaits_registration(&connection->client)) {
-        connection->loan = (struct loan) {.state = DUE, .reply_end = reply_end};
-    } else {
-        /* The proxy has missed a request. A mount never sends one so early, so this report may be lost. */
-        connection->loan.state = DIRECT;
-        send_if_room(&(struct loan_message) {.kind = LOAN_BYPASSED, .session = connection->client.session}, NULL, 0);
+    if (LOAD(control->lending) != NOT_LENDING) {
+        const bool is_lendable = client_awaits_registration(&connection->client);
+        connection->loan = (struct loan) {.state = DUE, .reply_end = is_lendable ? reply_end : INT64_MAX};
     }
 }
 
@@ -93,7 +79,10 @@ void loans_report_append(uint32_t session, uint32_t inode) {
     uint64_t *reported = &reported_appends[(inode + (uint64_t) session * 257) % REMEMBERED_APPENDS];
     if (LOAD(control->reports_appends) != 0 && *reported != append) {
         *reported = append;
-        report_to_proxy((struct loan_message) {.kind = LOAN_APPENDED, .session = session, .inode = inode});
+        const struct loan_message report = {.kind = LOAN_APPENDED, .session = session, .inode = inode};
+        if (!send_to_proxy(&report, NULL, 0)) {
+            STORE(status->lost_reports, status->lost_reports + 1); /* The report cannot wait. */
+        }
     }
 }
 
@@ -119,7 +108,7 @@ static void lend(struct connection *connection) {
     }
     int pair[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) < 0) {
-        serve_directly(connection);
+        is_congested = true;
         return;
     }
     const struct client *client = &connection->client;
@@ -133,25 +122,21 @@ static void lend(struct connection *connection) {
     if (send_if_room(&message, (int[]) {connection->fd, pair[1]}, 2)) {
         replace_socket(connection, pair[0]);
         connection->loan = (struct loan) {.state = LENT, .id = message.id};
-    } else if (errno == EAGAIN || errno == ETOOMANYREFS) {
-        is_congested = true;
     } else {
-        serve_directly(connection);
+        is_congested = true;
     }
     system_close(pair[0]);
     system_close(pair[1]);
 }
 
-/* Lends a connection whose loan is DUE, if that is possible now. It waits for a proxy that is busy but alive. */
-void loans_lend(struct connection *connection, const struct clearance *clearance) {
-    const int64_t proxy_until = LOAD(control->proxy_until);
+/* Lends a connection whose loan is DUE, if that is possible now. Otherwise it waits for the next iteration. */
+void loans_lend(struct connection *connection) {
+    const int64_t lending = LOAD(control->lending);
     const bool is_between_messages =
         connection->sent >= connection->loan.reply_end && !connection->in_message && connection->own_length == 0;
-    if (proxy_until == 0) {
+    if (lending == NOT_LENDING) {
         connection->loan.state = DIRECT;
-    } else if (clearance->has_lease && clearance->now >= proxy_until) {
-        serve_directly(connection);
-    } else if (is_between_messages && loan_channel >= 0 && !is_congested) {
+    } else if (lending == LENDING && is_between_messages && loan_channel >= 0 && !is_congested) {
         lend(connection);
     }
 }

@@ -262,7 +262,7 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
                 held[held_count++] = connection;
             }
             if (connection->loan.state == DUE) {
-                loans_lend(connection, &clearance);
+                loans_lend(connection);
             }
             if (signal_at != 0 && connection->role == CLIENT) {
                 /* mfsmaster can leave requests that it has read for a later turn (matoclserv.c, matoclserv_parse). */

@@ -15,7 +15,7 @@
  * The environment variable with the path of the agent's socket. Change its number with any layout in this file, so that
  * the library of another release stays inactive. Interposer.java has the name too.
  */
-#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_9"
+#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_10"
 
 #define MAX_STANDBYS 16 /* also in ReplyControl.java */
 
@@ -31,6 +31,13 @@
 #define LOAD(field) __atomic_load_n(&(field), __ATOMIC_SEQ_CST)
 #define STORE(field, value) __atomic_store_n(&(field), (value), __ATOMIC_SEQ_CST)
 #endif
+
+/* What happens to a client whose session mfsmaster accepts. Interposer.java has these numbers too. */
+enum lending {
+    NOT_LENDING = 0, /* mfsmaster serves it directly */
+    HOLDING = 1,     /* its requests stay unread */
+    LENDING = 2,     /* they stay unread until its socket is lent */
+};
 
 /* Written by the agent. The page is sealed, so that mfsmaster's process cannot write to it. */
 struct control {
@@ -54,11 +61,7 @@ struct control {
 
     int64_t early_opens; /* not 0 if a takeover by any candidate presumes the opens that early_opens.c lets pass */
 
-    /*
-     * 0 if no socket is to be lent. Otherwise the proxy keeps advancing this time. If it passes, the proxy counts as
-     * frozen, and new clients are served directly.
-     */
-    int64_t proxy_until;
+    int64_t lending;         /* one of enum lending */
     int64_t reports_appends; /* not 0 if the proxy needs LOAN_APPENDED */
 
     /*
@@ -93,7 +96,7 @@ struct status {
     int64_t held_since;                /* the time since which the oldest held reply has waited; 0 if none is held */
     int64_t waited;                    /* the total time for which replies have waited */
     int64_t waits;                     /* the number of those waits */
-    int64_t lost_reports;              /* the number of LOAN_BYPASSED and LOAN_APPENDED that could not be sent */
+    int64_t lost_reports;              /* the number of LOAN_APPENDED that could not be sent */
 };
 
 #define REPLY_RECORD 0x6d667231 /* "mfr1", far from MooseFS's types of messages */
@@ -160,7 +163,7 @@ struct agent_message {
 };
 
 /* The proxy sends LOAN_OFFERED, with the client's socket. LoanEvent.java describes the interposer's messages. */
-enum { LOAN_LENT = 1, LOAN_DECLINED = 2, LOAN_BYPASSED = 3, LOAN_APPENDED = 4, LOAN_OFFERED = 5 };
+enum { LOAN_LENT = 1, LOAN_DECLINED = 2, LOAN_APPENDED = 4, LOAN_OFFERED = 5 };
 
 /* LoanChannel.java reads this as an array of 64-bit numbers. */
 struct loan_message {

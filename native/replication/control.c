@@ -243,10 +243,11 @@ int control_connect_as(struct link *link, int64_t address) {
     return share_pair(link, SOCK_STREAM, (struct agent_message) {.kind = CONNECTION, .address = address});
 }
 
-int control_lend(struct link *link, int64_t proxy_until, int64_t reports_appends) {
+int control_lend(struct link *link, int64_t lending, int64_t reports_appends) {
+    const bool releases_clients = link->control->lending == HOLDING && lending != HOLDING;
     STORE(link->control->reports_appends, reports_appends);
-    STORE(link->control->proxy_until, proxy_until);
-    return 0;
+    STORE(link->control->lending, lending);
+    return releases_clients ? wake_master(link) : 0;
 }
 
 int control_has_lost_reports(const struct link *link) {

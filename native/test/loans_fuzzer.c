@@ -33,8 +33,7 @@ static struct mount {
 
 /* The proxy's view of a session. It outlives the connection, so that stale offers occur. */
 static struct borrowed {
-    enum { UNSEEN, RELAYED, OFFERED, FINISHED, BYPASSED } state;
-    bool must_be_seen;
+    enum { UNSEEN, RELAYED, OFFERED, FINISHED } state;
     int client, master;
     int64_t id, to_master, to_client;
     uint8_t first_header[HEADER_BYTES];
@@ -127,7 +126,8 @@ static void master_reads(int i, size_t capacity) {
     const ssize_t length = read(peers[i].fd, bytes, capacity);
     if (length > 0) {
         check_requests(mounts[i].session, mounts[i].delivered, bytes, length);
-        borrowed[mounts[i].session].must_be_seen |= control->proxy_until != 0;
+        CHECK(control->lending == NOT_LENDING || borrowed[mounts[i].session].state != UNSEEN
+            || !connection_find(peers[i].fd)->client.has_session);
         mounts[i].delivered += (size_t) length;
     } else if (length == 0 || errno != EAGAIN) {
         on_broken(i);
@@ -176,10 +176,9 @@ static struct loan_message proxy_receives(void) {
     struct loan_message message = {0};
     int fds[MAX_ATTACHED] = {-1, -1};
     CHECK(proxy < 0 || borrower_receive(proxy, &message, fds) >= 0);
-    if (message.kind == LOAN_LENT || message.kind == LOAN_BYPASSED) {
+    if (message.kind == LOAN_LENT) {
         CHECK(message.session > 0 && message.session <= last_session && borrowed[message.session].state == UNSEEN);
-        borrowed[message.session] = (struct borrowed) {
-            message.kind == LOAN_LENT ? RELAYED : BYPASSED, .client = fds[0], .master = fds[1], .id = message.id};
+        borrowed[message.session] = (struct borrowed) {RELAYED, .client = fds[0], .master = fds[1], .id = message.id};
     }
     for (uint32_t session = 1; session <= last_session && message.kind == LOAN_DECLINED; session++) {
         if (is_open(&borrowed[session]) && borrowed[session].id == message.id) {
@@ -253,8 +252,8 @@ static void pass_time(int64_t nanos) {
     }
 }
 
-static void keep_lending(int64_t until) {
-    control_lend(&agent, control->proxy_until == 0 ? 0 : until, 0);
+static void keep_lending(enum lending lending) {
+    control_lend(&agent, control->lending == NOT_LENDING ? NOT_LENDING : lending, 0);
 }
 
 /* The operations after which little else can happen are rare. */
@@ -262,13 +261,13 @@ static void inject_fault(int i, uint8_t argument) {
     if (argument < 4) {
         kill_proxy();
     } else if (argument < 6) {
-        control_lend(&agent, 0, 0);
+        control_lend(&agent, NOT_LENDING, 0);
     } else if (argument < 64) {
         turn_without_descriptors();
     } else if (argument < 96) {
         fill_channel();
     } else if (argument < 160) {
-        keep_lending(argument < 112 ? test_time + argument % 2 * SECOND : INT64_MAX);
+        keep_lending(argument < 112 ? HOLDING : LENDING);
     } else {
         replace_mount(i, argument % 2 == 0 ? UNLIMITED : argument % 32);
     }
@@ -343,7 +342,7 @@ static void settle(int i) {
     static const enum operation ROUND[] = {RECEIVE, RELAY_REQUESTS, READ, RELAY_REPLIES, OFFER, TURN};
     control_set_lease(&agent, INT64_MAX);
     set_condition(0, INT64_MAX);
-    keep_lending(proxy < 0 ? test_time : INT64_MAX);
+    keep_lending(proxy < 0 ? NOT_LENDING : LENDING);
     peers[i].space = UNLIMITED;
     for (int round = 0; !is_settled(i); round++) {
         CHECK(round < 2000);
@@ -380,7 +379,7 @@ static void start_lending(void) {
     attach();
     set_condition(0, log_entry());
     proxy = control_open_loans(&agent);
-    control_lend(&agent, INT64_MAX, 0);
+    control_lend(&agent, LENDING, 0);
     deliver_agent_messages();
     CHECK(setsockopt(loan_channel, SOL_SOCKET, SO_SNDBUF, &(int) {0}, sizeof(int)) == 0);
 }
@@ -395,11 +394,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *input, size_t length) {
     }
     settle_and_exchange(0);
     settle_and_exchange(1);
-    int64_t unseen = 0;
-    for (uint32_t session = 1; session <= last_session; session++) {
-        unseen += borrowed[session].must_be_seen && borrowed[session].state == UNSEEN;
-    }
-    CHECK(proxy < 0 || unseen <= status->lost_reports);
     kill_proxy();
     reset();
     CHECK(count_descriptors() == descriptors);

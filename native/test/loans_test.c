@@ -80,12 +80,14 @@ static void old_meta_mount_is_lent(void) {
     check_new_session(NEW_META_SESSION, VERSION(3, 0, 80), 27);
 }
 
-static void client_that_sends_before_its_registration_is_accepted_is_reported(void) {
+static void client_that_sends_before_its_registration_is_accepted_delays_only_itself(void) {
     mounts[0].session = last_session = 1;
     deliver_registration(accept_peer(CLIENT), RECONNECT, UINT64_C(1) << 32 | MOUNT_VERSION, REGISTRATION_BYTES);
     CHECK(is_read_directly());
     reply_with(MATOCL_FUSE_REGISTER, 0, 1);
-    CHECK(next_kind() == LOAN_BYPASSED && is_read_directly());
+    CHECK(next_kind() == 0 && !is_read_directly());
+    connect_mount(1, socket(AF_INET, SOCK_STREAM, 0), UNLIMITED);
+    CHECK(next_kind() == LOAN_LENT && borrowed[2].state == RELAYED && !control_has_lost_reports(&agent));
 }
 
 static void connection_that_the_mount_has_given_up_is_not_lent(void) {
@@ -117,31 +119,21 @@ static void loan_waits_for_the_rest_of_a_keep_alive(void) {
     CHECK(next_kind() == LOAN_LENT);
 }
 
-static void frozen_proxy_is_bypassed_only_during_the_lease(void) {
-    control_set_lease(&agent, 0);
-    keep_lending(test_time);
+static void mount_waits_until_the_proxy_is_ready(void) {
+    keep_lending(HOLDING);
     connect_first();
-    CHECK(next_kind() == 0);
-    control_set_lease(&agent, INT64_MAX);
-    CHECK(next_kind() == LOAN_BYPASSED && is_read_directly());
+    test_time += MAX_HOLD;
+    CHECK(next_kind() == 0 && !is_read_directly());
+    keep_lending(LENDING);
+    CHECK(next_kind() == LOAN_LENT);
 }
 
 static void report_that_finds_no_room_is_counted(void) {
-    fill_channel();
-    keep_lending(test_time);
-    connect_first();
-    turn();
-    CHECK(is_read_directly() && control_has_lost_reports(&agent));
-}
-
-static void client_that_sends_too_early_causes_no_lost_report(void) {
-    fill_channel();
-    mounts[0].session = last_session = 1;
-    deliver_registration(accept_peer(CLIENT), RECONNECT, UINT64_C(1) << 32 | MOUNT_VERSION, REGISTRATION_BYTES);
-    CHECK(is_read_directly());
-    reply_with(MATOCL_FUSE_REGISTER, 0, 1);
-    turn();
-    CHECK(is_read_directly() && !control_has_lost_reports(&agent));
+    control_lend(&agent, LENDING, 1);
+    for (uint32_t inode = 1; !control_has_lost_reports(&agent); inode++) {
+        CHECK(inode < 1000);
+        loans_report_append(2, inode);
+    }
 }
 
 static void loans_leave_room_for_a_report(void) {
@@ -149,21 +141,21 @@ static void loans_leave_room_for_a_report(void) {
     fill_channel();
     CHECK(proxy_receives().kind == LOAN_APPENDED);
     turn();
-    control_lend(&agent, INT64_MAX, 1);
+    control_lend(&agent, LENDING, 1);
     loans_report_append(2, 20);
     CHECK(!control_has_lost_reports(&agent));
 }
 
-static void waiting_mount_is_served_without_a_report_when_lending_stops(void) {
+static void waiting_mount_is_served_when_lending_stops(void) {
     connect_first();
-    control_lend(&agent, 0, 0);
+    control_lend(&agent, NOT_LENDING, 0);
     CHECK(next_kind() == 0 && is_read_directly());
 }
 
-static void mount_is_reported_if_mfsmaster_has_no_free_descriptor(void) {
+static void mount_waits_while_mfsmaster_has_no_free_descriptor(void) {
     connect_first();
     turn_without_descriptors();
-    CHECK(next_kind() == LOAN_BYPASSED && is_read_directly());
+    CHECK(!is_read_directly() && next_kind() == LOAN_LENT);
 }
 
 static void declined_offer_pauses_the_output_for_a_limited_time(void) {
@@ -230,7 +222,7 @@ static void successful_reservation_is_reported_once_and_only_on_request(void) {
     settle(0);
     set_condition(0, next_version);
     CHECK(truncate_file(20, 11, 48).kind == 0);
-    control_lend(&agent, INT64_MAX, 1);
+    control_lend(&agent, LENDING, 1);
     CHECK(truncate_file(20, 3, 48).kind == 0 && truncate_file(20, 11, STATUS_REPLY_BYTES).kind == 0);
     const struct loan_message report = truncate_file(20, 11, 48);
     CHECK(report.kind == LOAN_APPENDED && report.session == 1 && report.inode == 20);
@@ -277,16 +269,15 @@ int main(void) {
     RUN(loan_of_a_reconnection_names_its_session_version_and_address);
     RUN(mount_is_lent_only_after_the_right_password);
     RUN(old_meta_mount_is_lent);
-    RUN(client_that_sends_before_its_registration_is_accepted_is_reported);
+    RUN(client_that_sends_before_its_registration_is_accepted_delays_only_itself);
     RUN(connection_that_the_mount_has_given_up_is_not_lent);
     RUN(full_channel_delays_a_loan_and_lets_poll_sleep);
     RUN(loan_waits_for_the_rest_of_a_keep_alive);
-    RUN(frozen_proxy_is_bypassed_only_during_the_lease);
+    RUN(mount_waits_until_the_proxy_is_ready);
     RUN(report_that_finds_no_room_is_counted);
-    RUN(client_that_sends_too_early_causes_no_lost_report);
     RUN(loans_leave_room_for_a_report);
-    RUN(waiting_mount_is_served_without_a_report_when_lending_stops);
-    RUN(mount_is_reported_if_mfsmaster_has_no_free_descriptor);
+    RUN(waiting_mount_is_served_when_lending_stops);
+    RUN(mount_waits_while_mfsmaster_has_no_free_descriptor);
     RUN(declined_offer_pauses_the_output_for_a_limited_time);
     RUN(stale_offer_does_not_replace_the_next_connection_with_that_descriptor);
     RUN(parked_socket_returns_although_a_child_keeps_the_socket_pair);

@@ -154,6 +154,8 @@ final class LeaveCommand extends AgentCommand {
                     .noneMatch(node -> node.hot() && !node.name().equals(status.node()))) {
                 if (status.leader().isPresent()) {
                     leave.recordLastLeader(status.epoch());
+                } else if (!force) { // The rules have found that this node has the newest metadata.
+                    leave.recordLastLeader(leave.acceptedEpoch());
                 }
                 return status;
             }

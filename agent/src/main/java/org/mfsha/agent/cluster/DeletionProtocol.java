@@ -44,8 +44,8 @@ public final class DeletionProtocol {
     private static final Duration IDLE_INTERVAL = Duration.ofMillis(250);
 
     /**
-     * A command waits for a quorum for the duration of a lease plus this margin. A leader that needs a quorum and has
-     * none therefore loses its lease before it would release an unrecorded command.
+     * With external election, which needs no quorum, a command waits for the other nodes only for the duration of a
+     * lease plus this margin.
      */
     static final long HOLD_MARGIN = Duration.ofMillis(200).toNanos();
 
@@ -98,8 +98,8 @@ public final class DeletionProtocol {
     private final Deque<Runnable> held = new ArrayDeque<>();
 
     /**
-     * The nodes that have not confirmed an update in time. Commands do not wait for them until they reply again. A
-     * node's periodic report does not count as a reply, because it does not show that the node receives messages.
+     * With external election, the nodes that have not confirmed an update in time. Commands do not wait for them until
+     * they reply again. A periodic report is no reply, because it does not show that the node receives messages.
      */
     @GuardedBy("this")
     private final Set<String> silent = new HashSet<>();
@@ -351,6 +351,11 @@ public final class DeletionProtocol {
         return held.size() >= MAX_ENTRIES;
     }
 
+    /** Returns whether a command has waited for longer than a lease lasts, although this leader has its lease. */
+    public synchronized boolean isStalled(long now) {
+        return !unconfirmed.isEmpty() && now - unconfirmed.getFirst().waitingSince >= holdTimeout;
+    }
+
     /** Returns the longest time until the next call of {@link #advance}. It is longer while the leader is idle. */
     public synchronized Duration advanceInterval() {
         boolean idle = entries.isEmpty()
@@ -403,9 +408,7 @@ public final class DeletionProtocol {
             if (!environment.hasLease(now)) {
                 update.waitingSince = now;
             }
-            if (now - update.waitingSince >= holdTimeout) {
-                // The leader has kept its lease without these nodes, which is possible with external election or during
-                // a pause. It stops waiting for them.
+            if (environment.isExternal() && now - update.waitingSince >= holdTimeout) {
                 silent.addAll(missing);
             } else if (now - update.sentAt >= RETRY.toNanos()) {
                 update.sentAt = now;

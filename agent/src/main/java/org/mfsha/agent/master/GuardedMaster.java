@@ -115,16 +115,6 @@ public final class GuardedMaster implements AutoCloseable {
         return interposer;
     }
 
-    /** Returns a problem if the interposer is inactive. */
-    public Optional<Problem> interposerProblem() {
-        return interposer
-                .problem()
-                .map(reason -> ProblemId.INTERPOSER_INACTIVE.local(
-                        "the interposer is inactive, so mfsmaster's replies cannot be held",
-                        reason,
-                        "correct that, and restart the agent"));
-    }
-
     /** Waits until mfsmaster has been started and returns its process id. */
     public long awaitPid(Duration timeout) throws IOException, InterruptedException {
         return await(pid, timeout, "could not start mfsmaster");

@@ -9,6 +9,8 @@ import java.time.Duration;
 import java.util.BitSet;
 import java.util.Optional;
 import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.linux.BootClock;
@@ -48,11 +50,19 @@ public record InterposerProbe(Path program, MasterUser user, Path directory) {
 
     private static final String STANDARD_BUILD = "install a standard build of a tested MooseFS version";
 
-    /** The reason why a program must run without the interposer, and what the operator can do about it. */
+    /** The reason why the interposer does not work with a program, and what the operator can do about it. */
     public record Failure(String cause, String remedy) {
         /** The guard would control only the script, so such a node must not become a standby. */
         public static final Failure NO_EXEC =
                 new Failure("MASTER_PROGRAM starts mfsmaster as a child process", "end that script with `exec`");
+
+        /** Returns the problem of a node on which this program is installed. */
+        public Problem problem() {
+            return ProblemId.INTERPOSER_INACTIVE.local(
+                    "the installed mfsmaster does not work with the interposer, and can never take over",
+                    cause,
+                    remedy);
+        }
     }
 
     /** Runs the self-test for this host's mfsmaster, like {@link #run}. Needs no agent and no DATA_PATH. */

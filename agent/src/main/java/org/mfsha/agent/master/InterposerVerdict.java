@@ -37,16 +37,52 @@ public final class InterposerVerdict {
 
     /** Returns why a new mfsmaster must run without the library. Runs the self-test first if the program is new. */
     Optional<Failure> failure() throws IOException, InterruptedException {
-        Optional<BinaryStamp> stamp = Optional.of(program.stamp());
-        if (!stamp.equals(tested)) {
-            synchronized (this) {
-                failure = Optional.empty();
-                pending = Optional.empty();
-                test();
-                tested = stamp;
-            }
+        if (!tested.equals(Optional.of(program.stamp()))) {
+            testNewProgram();
         }
         return failure;
+    }
+
+    private synchronized void testNewProgram() throws IOException, InterruptedException {
+        Optional<BinaryStamp> stamp = Optional.of(program.stamp());
+        if (!stamp.equals(tested)) {
+            failure = Optional.empty();
+            pending = Optional.empty();
+            test();
+            tested = stamp;
+        }
+    }
+
+    /** Runs the self-test if another program has been installed since the last one. Returns whether it has done so. */
+    public boolean testIfReplaced() throws InterruptedException {
+        try {
+            if (tested.isEmpty() || tested.equals(Optional.of(program.stamp()))) {
+                return false;
+            }
+            testNewProgram();
+            return true;
+        } catch (IOException _) {
+            return false; // The package is being installed or removed. The next call tests the result.
+        }
+    }
+
+    /** Returns whether the installed program has been tested, and would get the library. Runs no self-test. */
+    public boolean acceptsInstalledProgram() {
+        try {
+            return tested.equals(Optional.of(program.stamp())) && failure.isEmpty();
+        } catch (IOException _) {
+            return false; // The program could not be started either.
+        }
+    }
+
+    /** Returns the failure of the latest self-test. Does not block. */
+    public Optional<Failure> latestFailure() {
+        return failure;
+    }
+
+    /** Returns that failure if an earlier test was inconclusive, so that an mfsmaster may be using the library. */
+    public Optional<Failure> lateFailure() {
+        return pending.isPresent() ? failure : Optional.empty();
     }
 
     /** Returns whether the latest self-test has failed or was inconclusive. Does not block. */

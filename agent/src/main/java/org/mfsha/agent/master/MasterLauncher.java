@@ -117,6 +117,11 @@ public final class MasterLauncher {
         /** Starts a guard with the given command line, whose mfsmaster loads the interposer. */
         Process startGuard(List<String> command, Interposer interposer) throws IOException;
 
+        /** See {@link Interposer#attach}. */
+        default void attach(Interposer interposer, long pid) throws IOException {
+            interposer.attach(pid);
+        }
+
         /** Runs the self-test of the interposer; see {@link InterposerProbe#run}. */
         Optional<InterposerProbe.Failure> run(InterposerProbe probe) throws IOException, InterruptedException;
 
@@ -228,7 +233,7 @@ public final class MasterLauncher {
     }
 
     /** Returns the addresses with which no chunkserver may register, under the configuration in effect. */
-    public List<Inet4Address> movingAddresses() throws IOException {
+    private List<Inet4Address> movingAddresses() throws IOException {
         MasterConfigFile file = MasterConfigFile.parse(configStore.current().text(SettingsFile.MASTER));
         return ChunkserverAddresses.moving(config.virtualIpAddresses(), AddressRemap.of(file));
     }
@@ -341,6 +346,12 @@ public final class MasterLauncher {
         }
     }
 
+    /** Connects to the interposer of a standby's mfsmaster, which must have loaded its metadata. */
+    public void attachInterposer(GuardedMaster master, long pid) throws IOException {
+        kernel.attach(master.interposer(), pid);
+    }
+
+    /** A standby without the interposer never takes over, but it still stores a copy of each change. */
     private Interposer openInterposer(Path replicaDir) throws IOException, InterruptedException {
         Optional<InterposerProbe.Failure> failure = interposerVerdict.failure();
         if (failure.isPresent()) {

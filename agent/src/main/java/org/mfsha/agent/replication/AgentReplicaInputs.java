@@ -18,7 +18,6 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.core.replica.ReplicaCoordinator;
 import org.mfsha.core.replica.ReplicaInputs;
-import org.mfsha.core.replica.SynchronousStandbys;
 
 /** Supplies the facts that the core's {@link ReplicaCoordinator} bases its decisions on. */
 final class AgentReplicaInputs implements ReplicaInputs {
@@ -67,7 +66,12 @@ final class AgentReplicaInputs implements ReplicaInputs {
 
     @Override
     public boolean isStandbyOutdated() {
-        return !view.isPaused() && lifecycle.state().ifHot().filter(this::isOld).isPresent();
+        return !view.isPaused()
+                && lifecycle
+                        .state()
+                        .ifHot()
+                        .filter(standby -> isOld(standby) && !builder.wouldLoseInterposer(standby))
+                        .isPresent();
     }
 
     private boolean isOld(Standby standby) {
@@ -93,13 +97,12 @@ final class AgentReplicaInputs implements ReplicaInputs {
     }
 
     /**
-     * Returns whether the standby must be restarted from its own files. In strict mode, it cannot take over without the
-     * interposer, and there is no leader from which it could download a new replica.
+     * Returns whether the standby must be restarted from its own files. It cannot take over without the interposer,
+     * and there is no leader from which it could download a new replica.
      */
     private boolean isBlockedUntilReplaced(Standby standby) {
         return standby.isSuperseded()
-                && standby.lacksInterposer()
-                && config.get().synchronous() == SynchronousStandbys.Mode.STRICT
+                && standby.interposerDefect().isPresent()
                 && peers.leaderPosition().isEmpty();
     }
 

@@ -92,10 +92,14 @@ public final class LeaderController {
         });
     }
 
-    /** Immediately resumes a suspended mfsmaster, with a renewed lease. */
+    /** Immediately resumes a suspended mfsmaster, with a renewed lease, unless that comes too late. */
     public void resume(long untilNanos) {
         lease.updateLease(old -> Math.max(old, untilNanos));
-        lease.armedProcess().ifPresent(master -> master.resume(untilNanos));
+        Optional<GuardedMaster> master = lease.armedProcess();
+        if (master.isEmpty()) {
+            return;
+        }
+        master.get().resume(untilNanos);
         thread.run("resume serving after a suspension", () -> {
             lifecycle.state().ifServing().ifPresent(activeMaster -> {
                 activeMaster.onResumed();

@@ -15,6 +15,7 @@ import java.util.function.LongUnaryOperator;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.replication.state.ReplicaThread;
+import org.mfsha.agent.serving.health.LostReplies;
 import org.mfsha.agent.serving.promotion.StandbyPromotion;
 import org.mfsha.agent.serving.vip.Announcements;
 import org.mfsha.agent.status.Problem;
@@ -22,7 +23,6 @@ import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.linux.BootClock;
-import org.mfsha.agent.serving.health.LostReplies;
 
 /**
  * Holds the leader's lease and its mfsmaster process, and passes each change of the lease to the guard. No method
@@ -146,7 +146,9 @@ public final class MasterLease {
     void updateLease(LongUnaryOperator change) {
         Optional<Lease> before = requireNonNull(lease.getAndUpdate(
                 current -> current.map(old -> new Lease(old.epoch(), change.applyAsLong(old.untilNanos())))));
-        if (hasClients && before.isPresent() && !LostReplies.mayResume(before.get().untilNanos(), BootClock.nanos())) {
+        if (hasClients
+                && before.isPresent()
+                && !LostReplies.mayResume(before.get().untilNanos(), BootClock.nanos())) {
             armedProcess().ifPresent(this::killInsteadOfResuming);
         }
         leaseChanged.offer(true);

@@ -67,7 +67,6 @@ import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.core.replica.Step;
-import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.takeover.clients.ReplyRecords;
@@ -110,6 +109,7 @@ public final class ReplicaController
     private final Takeover takeover;
     private final Rollback rollback;
     private final ReplicaReport report;
+    private final InterposerRepair interposerRepair;
 
     /**
      * Connects the components without starting them.
@@ -147,7 +147,7 @@ public final class ReplicaController
         var readiness = new StandbyReadiness(cluster.peers(), () -> {
             List<Condition> found = new ArrayList<>(hostConditions.get());
             Reason.TAKEOVER_FAILED.addTo(found, takeover().blocker());
-            Reason.INTERPOSER_INACTIVE.addTo(found, strictModeBlocker());
+            Reason.INTERPOSER_INACTIVE.addTo(found, interposerBlocker());
             Reason.MOOSEFS_OUTDATED.addTo(found, builder.runningTooOldReason(lifecycle));
             Reason.AWAITING_ADOPTION.addTo(found, unmanagedMaster.blocker());
             return found;
@@ -199,7 +199,8 @@ public final class ReplicaController
                 readiness,
                 () -> cluster.view().synchronousNodes().contains(self()));
         problems.register(report::standbyProblems);
-        problems.registerSingle(host.launcher().interposerVerdict()::problem);
+        this.interposerRepair = new InterposerRepair(launcher.interposerVerdict(), lifecycle, new ReloadLimit());
+        problems.registerSingle(interposerRepair::problem);
     }
 
     /** Returns the rate limit that all of this node's checkpoint downloads share. */
@@ -272,8 +273,7 @@ public final class ReplicaController
         thread.repeat(CHECK_INTERVAL, "run the periodic replica check", standbyController::check);
         var formats = new FormatExaminer(launcher, cluster.members(), cluster.peers());
         Workers.startPeriodic("metadata-format", CHECK_INTERVAL, failed, formats::examineIfNeeded);
-        var repair = new InterposerRepair(launcher.interposerVerdict(), lifecycle, new ReloadLimit());
-        Workers.startPeriodic("self-test", CHECK_INTERVAL, failed, repair::attempt);
+        Workers.startPeriodic("self-test", CHECK_INTERVAL, failed, interposerRepair::attempt);
         Workers.startPeriodic("absent-mounts", AbsentMountsTransfer.INTERVAL, failed, () -> {
             takeover.absentMounts().refresh();
             return true; // With a backoff, the copy would be too old after the next takeover.
@@ -381,13 +381,13 @@ public final class ReplicaController
                 && unmanagedMaster.hasInstallation();
     }
 
-    /** Returns why the standby could not keep the promise of strict mode as the leader. */
-    private Optional<String> strictModeBlocker() {
-        Optional<Standby> inactive = lifecycle.state().ifHot().filter(Standby::lacksInterposer);
-        return inactive.isPresent() && config.synchronous() == SynchronousStandbys.Mode.STRICT
-                ? Optional.of("SYNCHRONOUS is strict, but its interposer is inactive: solve the problem"
-                        + " interposer-inactive, or set SYNCHRONOUS = on and run `mfsha reload` on that node")
-                : Optional.empty();
+    private Optional<String> interposerBlocker() {
+        return lifecycle
+                .state()
+                .ifHot()
+                .flatMap(Standby::interposerDefect)
+                .map(_ -> "its interposer is inactive, so it could lose confirmed changes: solve the problem"
+                        + " interposer-inactive");
     }
 
     /** Adds the handlers of the requests that concern this node's replica or its leadership. */

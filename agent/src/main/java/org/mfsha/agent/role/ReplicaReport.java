@@ -163,10 +163,7 @@ public final class ReplicaReport {
     /** Returns the problems of the loaded standby that would affect clients after a takeover. */
     List<Problem> standbyProblems() {
         return lifecycle.state().ifHot().stream()
-                .flatMap(standby -> Stream.of(
-                        standby.problem(),
-                        swapProblem(standby),
-                        standby.master().interposerProblem()))
+                .flatMap(standby -> Stream.of(standby.problem(), swapProblem(standby)))
                 .flatMap(Optional::stream)
                 .toList();
     }

@@ -6,7 +6,6 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
@@ -44,7 +43,6 @@ import org.mfsha.agent.serving.tasks.LeaderContext;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.protocol.Event;
-import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.recovery.PreviousMaster;
 import org.mfsha.moosefs.takeover.commands.ChunkOperationCheck;
@@ -220,8 +218,9 @@ public final class Takeover {
         cluster.health().awaitAdoptedConfig();
         cluster.peers().awaitClocks(cluster.members().cluster());
         // The voters may have revealed a newer configuration or a wrong clock.
-        Optional<String> danger =
-                cluster.outdatedConfigReason(lifecycle.state().lineage()).or(cluster::unsafeClockReason);
+        Optional<String> danger = cluster.outdatedConfigReason(lifecycle.state().lineage())
+                .or(cluster::unsafeClockReason)
+                .or(() -> lifecycle.state().ifHot().flatMap(Standby::interposerDefect));
         if (danger.isPresent()) {
             throw new IOException(danger.get());
         }
@@ -280,7 +279,6 @@ public final class Takeover {
         PhaseTimer phases = request.phases();
         long epoch = request.epoch();
         var fetched = reservations.fetch(request);
-        lease.attach(master);
 
         Recovery.FormerPeers peers = request.formerPeers(
                 settings.cluster(),
@@ -288,14 +286,8 @@ public final class Takeover {
                 leaderContext.chunkservers(),
                 virtualIp.endpoint().ports());
         Recovery recovery = Recovery.prepare(
-                virtualIp.endpoint(),
-                virtualIp.connections(),
-                virtualIp.firewall(),
-                peers,
-                leaderContext.chunkservers(),
-                master.interposer(),
-                settings);
-        boolean proxied = recovery.isProxying();
+                virtualIp.endpoint(), virtualIp.connections(), peers, leaderContext.chunkservers(), master, settings);
+        lease.attach(master);
         phases.endPhase("prepare-proxy");
         boolean prepared = false;
         try {
@@ -305,7 +297,7 @@ public final class Takeover {
 
             // Only a standby can be given the entries that undo a chunk operation whose command was lost.
             LostTail lost = adoption.map(Adoption.Result::lostTail).orElseGet(() -> lostTail(request));
-            ChunkOperationCheck check = standby.checkChunkOperations(lost, peers.lostHost(), proxied);
+            ChunkOperationCheck check = standby.checkChunkOperations(lost, peers.lostHost());
             ChunkResolution chunks = ChunkOperationResolver.run(
                     check, leaderContext.chunkservers(), standby, launcher, () -> lease.isHeld(epoch), phases);
 
@@ -313,7 +305,7 @@ public final class Takeover {
             Duration startTimeout = Duration.ofMillis(settings.value(Key.START_TIMEOUT_MILLIS));
             Path leaderLog = host.store().leaderLog(epoch);
             GateOpening gate = new StandbyPromotion(virtualIp, startTimeout, lost)
-                    .prepare(standby, request.lineage(), lease.takeoverLease(epoch), leaderLog, proxied, phases);
+                    .prepare(standby, request.lineage(), lease.takeoverLease(epoch), leaderLog, phases);
             prepared = true;
             return new Prepared(request, adoption, settings, standby, gate, chunks, recovery, fetched);
         } finally {
@@ -358,9 +350,7 @@ public final class Takeover {
         lease.onServing();
 
         // The proxy admits the clients only when mfsmaster has their append reservations.
-        AppendReservations restored = recovery.isProxying()
-                ? reservations.restore(takeover.reservations(), master.interposer())
-                : AppendReservations.UNKNOWN;
+        AppendReservations restored = reservations.restore(takeover.reservations(), master.interposer());
         Set<PreviousMaster.Evidence> evidence = request.evidence(adoption, cluster.history()::of);
         Duration outage = recovery.outage();
         var previous = new PreviousMaster(
@@ -410,17 +400,7 @@ public final class Takeover {
         if (settings.cluster().isExternal() && adoption.isEmpty()) {
             prepareFirewall();
         }
-        Optional<String> unheld = master.interposer().problem();
-        if (settings.synchronous() == SynchronousStandbys.Mode.STRICT && unheld.isPresent()) {
-            throw new IOException("SYNCHRONOUS is strict, but replies cannot be held: " + unheld.get());
-        }
         SyncReplication.prepareTakeover(settings.synchronous(), master.interposer());
-        try {
-            host.virtualIp().firewall().refuseChunkservers(unheld.isPresent() ? launcher.movingAddresses() : List.of());
-        } catch (IOException e) {
-            // An outage would be worse. The status reports a chunkserver that then registers with a virtual IP.
-            LOG.log(Level.ERROR, "could not update the firewall rules for the registration of chunkservers", e);
-        }
     }
 
     private LostTail lostTail(TakeoverRequest request) {

@@ -81,10 +81,9 @@ final class ProblemCollector {
                 .toList();
     }
 
-    /** Returns the effect of having no synchronous standby. A leader that cannot hold replies blocks no client. */
-    static Problem withoutSynchronousStandby(SynchronousStandbys.Mode mode, List<Problem> others, int agentPort) {
-        boolean holdsReplies = others.stream().noneMatch(problem -> problem.id() == ProblemId.SYNCHRONOUS_FAILED);
-        if (mode == SynchronousStandbys.Mode.STRICT && holdsReplies) {
+    /** Returns the effect of having no synchronous standby. */
+    static Problem withoutSynchronousStandby(SynchronousStandbys.Mode mode, int agentPort) {
+        if (mode == SynchronousStandbys.Mode.STRICT) {
             return CLIENTS_BLOCKED;
         }
         return ProblemId.NOT_SYNCHRONOUS.problem(

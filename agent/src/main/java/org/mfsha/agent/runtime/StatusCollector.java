@@ -262,7 +262,7 @@ final class StatusCollector {
         boolean noSynchronousStandby =
                 synchronous.filter(status -> status.standbys().isEmpty()).isPresent();
         if (noSynchronousStandby && pause.isEmpty()) { // Synchronous replication is not guaranteed during a pause.
-            all.add(ProblemCollector.withoutSynchronousStandby(mode(leader(nodes)), all, agentPort()));
+            all.add(ProblemCollector.withoutSynchronousStandby(mode(leader(nodes)), agentPort()));
         }
         if (all.stream().noneMatch(StatusCollector::explainsSilence)) {
             pause.ifPresent(current -> all.addAll(silenceOf(current.leader(), nodes)));

@@ -13,7 +13,6 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.ClusterState;
 import org.mfsha.agent.cluster.EventQueue;
@@ -41,6 +40,7 @@ import org.mfsha.agent.serving.connections.UnmountedSessions;
 import org.mfsha.agent.serving.health.HangDetector;
 import org.mfsha.agent.serving.health.HealthCheck;
 import org.mfsha.agent.serving.health.LostReplies;
+import org.mfsha.agent.serving.health.ProtectionWatch;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.sync.StandbyWatch;
 import org.mfsha.agent.serving.sync.SyncReplication;
@@ -243,6 +243,17 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
         LeaderTask replies = LeaderTask.every(LostReplies.INTERVAL, this::reportLostReplies);
         var unmounted = new UnmountedSessions(
                 recovery.unmountedSessions(), session -> sessions().remove(session));
+        ClusterState cluster = context.cluster();
+        var standbys = new StandbyWatch(
+                sync,
+                interposer,
+                cluster.members(),
+                cluster.peers(),
+                cluster.health(),
+                context.network(),
+                context.events(),
+                this::epoch,
+                closed);
         List<Entry> tasks = new ArrayList<>(chunks.entries(interposer, recovery.pacing()));
         tasks.addAll(List.of(
                 new Entry("mount-monitor", Kind.VIRTUAL, mounts),
@@ -257,21 +268,9 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
                 new Entry("broadcast-connections", Kind.OPTIONAL, connections),
                 new Entry("wake-chunkservers", Kind.OPTIONAL, wakeup),
                 new Entry("lost-replies", Kind.VIRTUAL, replies),
-                new Entry("reverted-chunks", Kind.BACKGROUND, reverted)));
-        if (interposer.problem().isEmpty()) {
-            ClusterState cluster = context.cluster();
-            var standbys = new StandbyWatch(
-                    sync,
-                    interposer,
-                    cluster.members(),
-                    cluster.peers(),
-                    cluster.health(),
-                    context.network(),
-                    context.events(),
-                    this::epoch,
-                    closed);
-            tasks.add(new Entry("sync-replication", Kind.ESSENTIAL, standbys));
-        }
+                new Entry("reverted-chunks", Kind.BACKGROUND, reverted),
+                new Entry("proxy-protection", Kind.VIRTUAL, ProtectionWatch.of(recovery::obstacle, context.stepDown())),
+                new Entry("sync-replication", Kind.ESSENTIAL, standbys)));
         return tasks;
     }
 
@@ -423,8 +422,8 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
     }
 
     /** See {@link Recovery#sessionsWithUnknownReservations}. */
-    Set<Long> sessionsWithUnknownReservations(Predicate<Long> isConnected) {
-        return recovery.sessionsWithUnknownReservations(isConnected);
+    Set<Long> sessionsWithUnknownReservations() {
+        return recovery.sessionsWithUnknownReservations();
     }
 
     private void awaitReleasedReplies(long deadline) throws InterruptedException {
@@ -554,21 +553,11 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
                 retries::problems,
                 sync::slowStandbys,
                 ProblemSource.of(() -> sync.problem(BootClock.nanos())),
-                ProblemSource.of(this::syncFailure),
                 ProblemSource.of(() -> lostRepliesProblem),
                 ProblemSource.of(recovery::proxyProblem),
                 ProblemSource.of(recovery::registrationProblem),
                 ProblemSource.of(leaderLog::problem),
-                ProblemSource.of(master()::problem),
-                ProblemSource.of(master()::interposerProblem));
-    }
-
-    private Optional<Problem> syncFailure() {
-        return sync.needsAcks() && master().interposer().problem().isPresent()
-                ? Optional.of(ProblemId.SYNCHRONOUS_FAILED.local(
-                        "the leader replicates asynchronously, because its interposer is inactive",
-                        "run `mfsha switchover` to a node whose interposer is active"))
-                : Optional.empty();
+                ProblemSource.of(master()::problem));
     }
 
     /** Stops the leader's tasks and mfsmaster. The entries remain readable through {@link #changelogs}. */

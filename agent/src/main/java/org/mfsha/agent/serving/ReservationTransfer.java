@@ -65,7 +65,7 @@ public final class ReservationTransfer {
     public void offer(ActiveMaster master) {
         ReservationClient client = clientOf(master.master().interposer());
         AppendReservations found = client.read();
-        Set<Long> unsettled = master.sessionsWithUnknownReservations(client::wasConnected);
+        Set<Long> unsettled = master.sessionsWithUnknownReservations();
         offer = new Offer(master.lineage().epoch(), found.incompleteFor(unsettled));
     }
 

@@ -364,9 +364,6 @@ final class ArchitectureTest {
                 // Waits for the wall clock to reach a full second.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.admin.operations.SwitchoverOperation")
                 .and()
-                // Waits for mfsmaster's first timer, which has no visible effect, if mfsmaster cannot be reached.
-                .doNotHaveFullyQualifiedName("org.mfsha.agent.serving.promotion.GateOpening")
-                .and()
                 // Limits a rate.
                 .doNotHaveFullyQualifiedName("org.mfsha.moosefs.wire.DownloadLimit")
                 .and()

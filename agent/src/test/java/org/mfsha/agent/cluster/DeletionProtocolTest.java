@@ -149,6 +149,22 @@ class DeletionProtocolTest {
     }
 
     @Test
+    void pausedLeaderHoldsACommandUntilAQuorumHasRecordedIt() {
+        m2.reachable = false;
+        witness.reachable = false;
+        delete(m1);
+        run(60_000);
+        assertThat(verdicts).isEmpty();
+        assertThat(m1.record.isStalled(now)).isTrue();
+
+        witness.reachable = true;
+        run(100);
+
+        assertThat(verdicts).containsExactly("deletion");
+        assertThat(m1.record.isStalled(now)).isFalse();
+    }
+
+    @Test
     void leaderThatServesWithoutQuorumWaitsOnceAndLaterRestoresTheRecord() {
         external = true;
         m1.reachable = false;

@@ -180,7 +180,7 @@ final class DeletionSimulation {
         long lastWithoutLease = now;
         boolean collected;
 
-        /** Whether this leader has kept its lease while the confirmations of a command timed out. */
+        /** Whether the confirmations of a command have timed out, with external election. */
         boolean mayIgnoreQuorum;
 
         Leader(Node node) {
@@ -286,7 +286,7 @@ final class DeletionSimulation {
             Optional<Command> oldest = Optional.ofNullable(held.peekFirst());
             if (oldest.isPresent()) {
                 long waited = now - Math.max(oldest.get().offeredAt, lastWithoutLease);
-                mayIgnoreQuorum |= waited >= LEASE + DeletionProtocol.HOLD_MARGIN;
+                mayIgnoreQuorum |= node.isExternal() && waited >= LEASE + DeletionProtocol.HOLD_MARGIN;
             }
             record.advance(now);
             if (!faulty && !held.isEmpty()) {

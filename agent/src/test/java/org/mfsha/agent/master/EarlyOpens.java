@@ -42,7 +42,7 @@ final class EarlyOpens {
                 missing.removeAll(open);
                 if (!missing.isEmpty()) {
                     presuming++;
-                    takeover.plan(takeover.nextVersion(), now, LostTail.UNACKNOWLEDGED, true)
+                    takeover.plan(takeover.nextVersion(), now, LostTail.UNACKNOWLEDGED)
                             .entries()
                             .forEach(added ->
                                     arguments(added, ChangelogOperation.ACQUIRE).ifPresent(missing::remove));

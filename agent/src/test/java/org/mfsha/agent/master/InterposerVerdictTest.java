@@ -52,6 +52,32 @@ final class InterposerVerdictTest {
     }
 
     @Test
+    void testsANewProgramBeforeAnyMasterIsStartedWithIt() throws Exception {
+        results.addAll(List.of(PASSES, FAILS));
+        assertThat(verdict.failure()).isEmpty();
+        assertThat(verdict.testIfReplaced()).isFalse();
+        assertThat(verdict.acceptsInstalledProgram()).isTrue();
+
+        Files.writeString(program, "incompatible");
+
+        assertThat(verdict.acceptsInstalledProgram()).isFalse();
+        assertThat(verdict.testIfReplaced()).isTrue();
+        assertThat(verdict.acceptsInstalledProgram()).isFalse();
+        assertThat(verdict.latestFailure()).contains(FAILURE);
+        assertThat(verdict.lateFailure()).isEmpty();
+    }
+
+    @Test
+    void distrustsTheLibraryInUseIfAFailureFollowsAnInconclusiveTest() throws Exception {
+        results.addAll(List.of(INCONCLUSIVE, FAILS));
+        assertThat(verdict.failure()).isEmpty();
+
+        verdict.test();
+
+        assertThat(verdict.lateFailure()).contains(FAILURE);
+    }
+
+    @Test
     void usesLibraryAndReportsInconclusiveTestUntilRepetitionPasses() throws Exception {
         results.addAll(List.of(INCONCLUSIVE, INCONCLUSIVE, PASSES));
         assertThat(verdict.failure()).isEmpty();

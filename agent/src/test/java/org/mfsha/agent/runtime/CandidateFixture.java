@@ -117,8 +117,14 @@ final class CandidateFixture implements AutoCloseable {
     /** Whether mfsmaster reports that it is listening as soon as the gate opens. */
     volatile boolean masterStarts = true;
 
-    /** Whether the interposer's self-test passes. Even then, the fake mfsmaster does not load the library. */
-    volatile boolean selfTestPasses;
+    /** Whether the interposer's self-test passes. */
+    volatile boolean selfTestPasses = true;
+
+    /** Whether the next mfsmaster loads the library. */
+    volatile boolean loadsInterposer = true;
+
+    /** The processes that load the library in place of the fake mfsmasters. */
+    private final List<Process> libraryHosts = new CopyOnWriteArrayList<>();
 
     private final Path root;
     private final ServerSocket metaloggerPort = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
@@ -239,6 +245,14 @@ final class CandidateFixture implements AutoCloseable {
         awaitIdle();
     }
 
+    /** Makes the standby's mfsmaster crash, and waits until a new one has loaded the replica. */
+    void restartStandby() throws Exception {
+        FakeGuard old = guard;
+        old.destroy();
+        Await.until("a new guard", () -> !guard.equals(old));
+        awaitStandby();
+    }
+
     void awaitProblem(String text) {
         Await.until(text, () -> hasProblem(text));
     }
@@ -299,9 +313,23 @@ final class CandidateFixture implements AutoCloseable {
     private final class FakeKernel implements MasterLauncher.Kernel {
         @Override
         public Process startGuard(List<String> command, Interposer interposer) throws IOException {
+            var builder = new ProcessBuilder("cat");
+            if (loadsInterposer) {
+                interposer.addTo(builder.environment());
+            }
+            Process cat = builder.start();
+            libraryHosts.add(cat);
+            cat.getOutputStream().write('x');
+            cat.getOutputStream().flush();
+            assertThat(cat.getInputStream().read()).isEqualTo('x'); // The library connects before cat reads.
             var started = new FakeGuard(calls);
             guard = started;
             return started;
+        }
+
+        @Override
+        public void attach(Interposer interposer, long pid) throws IOException {
+            interposer.attach(libraryHosts.getLast().pid());
         }
 
         @Override
@@ -451,6 +479,7 @@ final class CandidateFixture implements AutoCloseable {
             Await.until(
                     "the end of the replica build", () -> replica.activeFiles().isPresent());
         } finally {
+            libraryHosts.forEach(Process::destroyForcibly);
             cluster.network().close();
         }
     }

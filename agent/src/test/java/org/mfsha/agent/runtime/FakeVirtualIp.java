@@ -200,12 +200,4 @@ final class FakeVirtualIp
         }
         return true;
     }
-
-    @Override
-    public void refuseChunkservers(List<Inet4Address> addresses) {}
-
-    @Override
-    public List<Inet4Address> refusedChunkservers() {
-        return List.of();
-    }
 }

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,9 +28,7 @@ import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message;
-import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
-import java.util.concurrent.TimeUnit;
 
 /** Tests the actions of the core from a successful takeover until the node has stopped serving. */
 final class LeadershipTest {
@@ -330,18 +329,6 @@ final class LeadershipTest {
         node.reloadMaster();
 
         assertThat(node.calls.guardCommands()).containsExactly("reload");
-    }
-
-    @Test
-    void reportsAsynchronousReplicationOnlyWhileSynchronousReplicationIsEnabled() throws Exception {
-        lead();
-
-        node.reconfigure(settings -> settings.withSync(SynchronousStandbys.Mode.STRICT));
-        assertThat(node.hasProblem("the leader replicates asynchronously")).isTrue();
-
-        node.reconfigure(settings -> settings.withSync(SynchronousStandbys.Mode.OFF));
-        assertThat(node.hasProblem("the leader replicates asynchronously")).isFalse();
-        assertThat(node.hasProblem("the interposer is inactive")).isTrue();
     }
 
     @Test

@@ -21,8 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.InstalledConfig;
 import org.mfsha.agent.config.ElectionMode;
 import org.mfsha.agent.runtime.CandidateFixture.Settings;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.status.RecordJson;
 import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.agent.transport.Await;
@@ -31,7 +29,6 @@ import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
-import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
 
 /** Tests the actions of the core from {@link Action.StartServing} until the takeover has succeeded or failed. */
@@ -108,7 +105,6 @@ final class PromotionTest {
                         "append-takeover-entries",
                         "open-gate-to-listening",
                         "announce");
-        node.awaitProblem("the recovery proxy failed");
     }
 
     @Test
@@ -146,14 +142,18 @@ final class PromotionTest {
     }
 
     @Test
-    void servesAsynchronouslyAndReportsItIfInterposerIsInactive() throws Exception {
-        start(Settings.DEFAULT.withSync(SynchronousStandbys.Mode.ON));
+    void failsWithoutServingIfInterposerIsInactive() throws Exception {
+        start();
+        node.loadsInterposer = false;
+        node.restartStandby();
 
-        node.takeOver();
+        startServing();
 
-        assertThat(node.cluster.problems().list())
-                .map(Problem::id)
-                .contains(ProblemId.INTERPOSER_INACTIVE, ProblemId.SYNCHRONOUS_FAILED);
+        assertThat(node.nextEvent())
+                .isInstanceOfSatisfying(
+                        Event.MasterFailed.class,
+                        failed -> assertThat(failed.reason()).contains("mfsmaster has not loaded"));
+        assertThat(node.calls.all()).doesNotContain("guard serve " + lease);
     }
 
     @Test
@@ -191,16 +191,6 @@ final class PromotionTest {
         assertFailed("no longer has a hot standby");
         assertThat(node.calls.guardCommands()).isEmpty();
         replace.run();
-    }
-
-    @Test
-    void rollsBackInStrictModeIfInterposerIsInactive() throws Exception {
-        start(Settings.DEFAULT.withSync(SynchronousStandbys.Mode.STRICT));
-
-        startServing();
-
-        assertRolledBack("replies cannot be held");
-        assertThat(node.calls.guardCommands()).containsExactly("kill");
     }
 
     @Test

@@ -1,7 +1,6 @@
 package org.mfsha.agent.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -22,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.mfsha.agent.admin.readiness.ClientPathMonitor;
 import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
@@ -29,7 +29,6 @@ import org.mfsha.agent.admin.readiness.SettingsSync;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.Views;
-import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.master.ConfigStore;
@@ -104,57 +103,32 @@ final class ReadinessTest {
                 .toList();
     }
 
-    @Test
-    void inactiveInterposerIsReportedOnStandbyButBlocksOnlyInStrictMode() throws Exception {
-        node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.ON));
-        assertThat(node.cluster.problems().list())
-                .map(Problem::id)
-                .filteredOn(id -> id != ProblemId.CONFIG_NOT_APPLIED) // The fixture bypasses SettingsSync.
-                .containsExactly(ProblemId.INTERPOSER_INACTIVE, ProblemId.NODE_UNREACHABLE); // m1 sends no heartbeats.
-        assertThat(node.hasProblem("mfsmaster is a fake; use a real one")).isTrue();
-        assertThat(node.replica.report().blockers()).isEmpty();
+    @ParameterizedTest
+    @EnumSource
+    void standbyWithoutInterposerIsNotReadyInAnyMode(SynchronousStandbys.Mode mode) throws Exception {
+        node.reconfigure(values -> values.withSync(mode));
+        node.loadsInterposer = false;
 
-        node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.STRICT));
+        node.restartStandby();
 
+        assertThat(node.cluster.problems().list()).map(Problem::id).contains(ProblemId.INTERPOSER_INACTIVE);
         assertThat(node.replica.report().blockers()).map(Condition::reason).containsExactly(Reason.INTERPOSER_INACTIVE);
         assertThat(node.replica.status().hot()).isFalse();
     }
 
     @Test
-    void strictStandbyWithoutLeaderIsReloadedWhenFailedSelfTestPassesLater() throws Exception {
-        node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.STRICT));
+    void standbyWithoutLeaderIsReloadedWhenFailedSelfTestPassesLater() throws Exception {
+        node.selfTestPasses = false;
+        node.loadsInterposer = false;
+        node.restartStandby();
         FakeGuard first = node.guard;
 
+        node.loadsInterposer = true;
         node.selfTestPasses = true;
 
-        node.awaitProblem("mfsmaster has not loaded"); // The new standby was started with the library.
+        Await.until("a hot standby", () -> node.replica.status().hot());
         assertThat(first.isAlive()).isFalse();
         assertThat(node.position()).isEqualTo(POSITION);
-    }
-
-    @Test
-    void inactiveInterposerPreventsOnlyTheChangeToStrictMode() throws Exception {
-        node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.STRICT));
-        Config strict = node.cluster.members().config();
-        settings.requireSupported(strict);
-
-        node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.ON));
-
-        settings.requireSupported(node.cluster.members().config());
-        assertThatThrownBy(() -> settings.requireSupported(strict)).hasMessageContaining("cannot be strict");
-    }
-
-    @Test
-    void statusReportsNoBlockedClientsIfStrictLeaderCannotHoldReplies() {
-        var strict = SynchronousStandbys.Mode.STRICT;
-        List<Problem> failed = List.of(ProblemId.SYNCHRONOUS_FAILED.local("", ""));
-
-        assertThat(ProblemCollector.withoutSynchronousStandby(strict, List.of(), 9430)
-                        .id())
-                .isEqualTo(ProblemId.CLIENTS_BLOCKED);
-        assertThat(ProblemCollector.withoutSynchronousStandby(strict, failed, 9430)
-                        .id())
-                .isEqualTo(ProblemId.NOT_SYNCHRONOUS);
     }
 
     @Test
@@ -215,11 +189,7 @@ final class ReadinessTest {
         Await.until("the problem", () -> reported().contains(ProblemId.DISK_FAILED));
 
         assertThat(reported())
-                .containsExactly(
-                        ProblemId.INTERPOSER_INACTIVE,
-                        ProblemId.DISK_FAILED,
-                        ProblemId.MASTER_BUSY,
-                        ProblemId.NODE_UNREACHABLE);
+                .containsExactly(ProblemId.DISK_FAILED, ProblemId.MASTER_BUSY, ProblemId.NODE_UNREACHABLE);
         assertThat(monitor.results(Optional.of(sync), List.of()).health().flags())
                 .isEmpty();
     }

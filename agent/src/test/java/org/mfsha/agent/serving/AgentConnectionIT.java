@@ -35,7 +35,7 @@ final class AgentConnectionIT {
             int first = mount.create("first");
             int second = mount.create("second");
             assertThat(mount.reserve(first, 100)).isZero();
-            try (LoanChannel loans = master.interposer().startLending()) {
+            try (LoanChannel loans = master.interposer().openLoans()) {
                 AppendReservations found = new ReservationClient(access, InterposedMaster.TIMEOUT).read();
                 assertThat(found.files()).containsExactly(new Reserved(first, 0, 100));
 

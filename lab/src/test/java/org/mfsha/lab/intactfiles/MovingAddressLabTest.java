@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +13,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.MooseFs;
@@ -66,25 +64,6 @@ class MovingAddressLabTest {
     void writesContinueWithTwoCopiesAndASecondChunkserverOnAnotherPort() throws Exception {
         start(2, 2);
         overwriteWhileAnotherHostLeads("mfschunkserver2.cfg", 6);
-    }
-
-    @Test
-    void firewallRefusesTheChunkserverWithoutTheInterposer(@TempDir Path directory) throws Exception {
-        Path script = Files.writeString(
-                directory.resolve("mfsmaster"),
-                "#!/bin/sh\nunset LD_PRELOAD\nexec " + MooseFs.selected().program("mfsmaster") + " \"$@\"\n");
-        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
-        Files.createSymbolicLink(
-                directory.resolve("mfssupervisor"), MooseFs.selected().program("mfssupervisor"));
-        start(Cluster.spec().withMasterProgram(script), 3, 1);
-        cluster.expectIncident("the recovery proxy failed");
-        cluster.awaitProblem("m1", "interposer-inactive");
-
-        overwriteWhileAnotherHostLeads("mfschunkserver.cfg", 3);
-
-        restartChunkserver("mfschunkserver.cfg", BIND);
-        cluster.awaitProblem("m3", PROBLEM, "BIND_HOST");
-        assertThat(connected()).hasSize(2);
     }
 
     @Test

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -308,21 +309,34 @@ class PlaceholderLabTest {
     }
 
     @Test
-    void statusReportsPlaceholdersThatTheFirewallBlocksAndTheyAreNotLeftInTheList() throws Exception {
+    void clientsWaitForPlaceholdersThatTheFirewallBlocksAndTheLeaderSwitchesOver() throws Exception {
         try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 2, 1))) {
             Lab lab = cluster.lab();
             lab.awaitChunkserverDisks(Cluster.TIMEOUT);
             Files.writeString(lab.mount("client1").resolve("file"), "data");
             cluster.awaitPlaceholders(2);
-            String next = cluster.otherCandidate(cluster.leader().node());
+            String first = cluster.leader().node();
+            String next = cluster.otherCandidate(first);
+            long epoch = cluster.leader().epoch();
             cluster.filter(next, "input", "iif lo tcp dport 9420 drop");
 
-            lab.switchover(Optional.of(next));
+            cluster.stopAgent(first);
 
+            cluster.awaitLeaderAbove(epoch);
+            var change = new FutureTask<>(
+                    () -> Files.createDirectory(lab.mount("client1").resolve("waiting")));
+            Thread.ofPlatform().daemon().start(change);
             cluster.awaitProblem("w1", "placeholders-missing");
+            cluster.awaitProblem("w1", "clients-blocked", "placeholder");
             cluster.awaitPlaceholders(0);
-            cluster.awaitLog(next, "chunk replication is enabled");
-            cluster.restoreSteadyState();
+            assertThat(change).isNotDone();
+            assertThat(cluster.log(next)).doesNotContain("chunk replication is enabled");
+
+            lab.start(first);
+
+            assertThat(change.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                    .isDirectory();
+            assertThat(cluster.leader().node()).isEqualTo(first);
             cluster.awaitPlaceholders(2);
             cluster.awaitNoProblem("w1", "placeholders-missing");
         }

@@ -3,8 +3,10 @@ package org.mfsha.lab.onemaster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Optional;
@@ -29,8 +31,7 @@ class InactiveInterposerLabTest extends SharedClusterTests {
 
     @Override
     protected Cluster startCluster() throws Exception {
-        return Cluster.start(
-                Cluster.spec().withHosts(2, 1, 1, 1), prepared -> prepared.setOnCandidates("SYNCHRONOUS", "strict"));
+        return Cluster.start(Cluster.spec().withHosts(2, 1, 1, 1));
     }
 
     /** Makes a shell command precede each start of the standby's mfsmaster, until {@link #endFault}. */
@@ -85,8 +86,24 @@ class InactiveInterposerLabTest extends SharedClusterTests {
     }
 
     @Test
-    @Order(Integer.MAX_VALUE) // It leaves a leader without the interposer.
-    void standbyIsReportedAndTakesOverOnlyWithoutStrictMode() throws Exception {
+    void incompatibleProgramIsReportedAtOnceAndTheLoadedStandbyStaysReady() throws Exception {
+        stopStandbyAndInject("");
+        cluster.lab().start(standby);
+        cluster.awaitHot(standby);
+
+        Files.writeString(directory.resolve("fault"), "unset LD_PRELOAD");
+        Files.writeString(directory.resolve("mfsmaster-" + standby), "# upgraded\n", StandardOpenOption.APPEND);
+
+        cluster.awaitProblem(WITNESS, "interposer-inactive", standby, "installed mfsmaster");
+        assertThat(cluster.mfsha(standby, "doctor").output()).contains("[interposer-inactive]", CAUSE);
+        cluster.awaitHot(standby);
+        endFault();
+        cluster.awaitNoProblem(WITNESS, "interposer-inactive");
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE) // It leaves no cluster.
+    void nodeWithoutInterposerNeverTakesOverButCanContinueWithPlainMooseFs() throws Exception {
         stopStandbyAndInject("unset LD_PRELOAD");
         assertThat(cluster.mfsha(standby, "doctor").output()).contains("[interposer-inactive]", CAUSE);
 
@@ -94,20 +111,26 @@ class InactiveInterposerLabTest extends SharedClusterTests {
         cluster.awaitProblem(WITNESS, "interposer-inactive", standby, CAUSE, "restart the agent");
         cluster.awaitNotReady(leader, standby, "interposer-inactive");
         Advice.ofRefusal(cluster, leader, "switchover", standby).mentions("is not a hot standby");
-        // The standby still stores the second copy, so the leader serves.
-        Path kept = Files.createDirectory(cluster.lab().mount("client1").resolve("kept"));
+        Files.createDirectory(cluster.lab().mount("client1").resolve("kept"));
 
-        cluster.expectIncident("proxy failed");
-        cluster.lab().powerOff(leader);
-        Advice advice = Advice.forNode(cluster, WITNESS, standby, "interposer-inactive");
-        cluster.set(standby, "SYNCHRONOUS", advice.value("set SYNCHRONOUS = (\\w+)"));
-        advice.follow(standby, "reload");
+        cluster.lab().kill(leader, ProcessSelector.AGENT);
+        Advice.forNode(cluster, WITNESS, standby, "interposer-inactive").mentions("could lose confirmed changes");
+        assertThat(cluster.mfsha(standby, "failover", "--yes").exit()).isNotZero();
+        cluster.set(
+                leader,
+                "MASTER_PROGRAM",
+                directory.resolve("mfsmaster-" + standby).toString());
+        cluster.lab().start(leader);
+        cluster.awaitNotReady(WITNESS, leader, "interposer-inactive");
+        cluster.awaitNotReady(leader, standby, "interposer-inactive");
+        assertThat(cluster.lab().leader()).isEmpty();
 
-        assertThat(cluster.awaitLeaderAbove(epoch)).returns(standby, AgentStatus::node);
-        Files.createDirectory(kept.resolve("after"));
-        cluster.awaitProblem(WITNESS, "synchronous-failed");
-        cluster.awaitProblem(WITNESS, "recovery-proxy-failed");
-        cluster.set(standby, "SYNCHRONOUS", "strict");
-        Advice.ofRefusal(cluster, standby, "reload").mentions("cannot be strict", CAUSE);
+        // The lab has no systemd, so the first run ends where it would stop the agent.
+        assertThat(cluster.mfsha(leader, "leave", "--yes", "--master").output()).contains("stop the agent");
+        cluster.stopAgent(leader);
+        assertThat(cluster.mfsha(leader, "leave", "--yes", "--master").output()).contains("has left the cluster");
+        assertThat(cluster.lab().host(leader).var("mfs/metadata.mfs"))
+                .content(StandardCharsets.ISO_8859_1)
+                .contains("kept");
     }
 }

@@ -8,7 +8,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -60,12 +59,6 @@ public final class Firewall implements AutoCloseable {
     private static final String PROBE_CHAIN =
             "add table inet mfsha-probe\nadd chain inet mfsha-probe incoming { type filter hook input priority 0; }\n";
 
-    /** Longer than the pauses between the segments of a chunkserver whose registration is dropped. */
-    private static final Duration REFUSAL_TIMEOUT = Duration.ofSeconds(30);
-
-    private static final Pattern REFUSED_SET = Pattern.compile("set refused \\{[^}]*elements = \\{([^}]*)");
-    private static final Pattern ADDRESS = Pattern.compile("\\d+(\\.\\d+){3}");
-
     private static final String FAMILY = "inet ";
 
     /** The virtual IP, or the set of all virtual IPs, as an nft expression. */
@@ -78,7 +71,6 @@ public final class Firewall implements AutoCloseable {
     private String connected = "";
     private String hosted = "";
     private List<String> metaloggers = List.of();
-    private List<Inet4Address> movingAddresses = List.of();
     private OptionalInt metadataUser = OptionalInt.empty();
     private boolean applyFailed;
     private boolean mayHaveHostedRules;
@@ -181,31 +173,6 @@ public final class Firewall implements AutoCloseable {
         metadataUser = OptionalInt.of(uid);
     }
 
-    /**
-     * Drops the registration of each chunkserver that announces one of these addresses, or that announces none and
-     * connects from one. Replaces {@link Interposer#restrictChunkservers} for an mfsmaster without the library. Takes
-     * effect with the next {@link #apply}.
-     *
-     * @return whether the addresses have changed
-     */
-    public boolean refuseChunkservers(List<Inet4Address> addresses) {
-        boolean changed = !addresses.equals(movingAddresses);
-        movingAddresses = List.copyOf(addresses);
-        return changed;
-    }
-
-    /** Returns the sources of the registrations that were dropped in the last 30 s. */
-    public List<Inet4Address> refusedChunkservers() throws IOException {
-        return movingAddresses.isEmpty()
-                ? List.of()
-                : REFUSED_SET
-                        .matcher(Nft.list(tableName()))
-                        .results()
-                        .flatMap(set -> ADDRESS.matcher(set.group(1)).results())
-                        .map(address -> Inet4Address.ofLiteral(address.group()))
-                        .toList();
-    }
-
     private static String elements(Set<InetSocketAddress> peers) {
         return peers.stream()
                 .map(peer -> peer.getAddress().getHostAddress() + " . " + peer.getPort())
@@ -303,7 +270,6 @@ public final class Firewall implements AutoCloseable {
             text.append("add rule " + name + " incoming tcp dport " + ports.clients + " ip daddr != " + virtualIp
                     + " reject with tcp reset\n");
         }
-        appendRegistrationRules(text);
         appendHostedRules(text);
         if (rules.contains(Rule.BLOCK_INCOMING)) {
             String timeout = " timeout " + BLOCK_TIMEOUT.toSeconds() + "s";
@@ -326,39 +292,6 @@ public final class Firewall implements AutoCloseable {
             appendDropRule(text, "rst == rst ip daddr . tcp dport @connected");
         }
         return text.toString();
-    }
-
-    /**
-     * Appends the rules for {@link #refuseChunkservers}. A chunkserver's first segment is its registration: the type
-     * 100, the length 55 and the step 60, with the address at byte 13. After three failures, MooseFS 3 tries the length
-     * 13 and the step 50 (masterconn.c, masterconn_sendregister; 3.0.117 to 4.59.2). The TCP header has five words, or
-     * eight with timestamps. Offsets from the end of that header would need Linux 5.16.
-     */
-    private void appendRegistrationRules(StringBuilder text) {
-        if (movingAddresses.isEmpty()) {
-            return;
-        }
-        text.append("add set %s refused { type ipv4_addr; size 32; flags dynamic, timeout; timeout %ss; }\n"
-                .formatted(name, REFUSAL_TIMEOUT.toSeconds()));
-        for (int words : List.of(5, 8)) {
-            appendRegistrationRules(text, words, 55, 60);
-            appendRegistrationRules(text, words, 13, 50);
-        }
-    }
-
-    private void appendRegistrationRules(StringBuilder text, int headerWords, int length, int step) {
-        int start = headerWords * Integer.SIZE;
-        String registration = "add rule " + name + " incoming ip daddr " + virtualIp + " tcp dport "
-                + ports.chunkservers + " tcp doff " + headerWords + " @th," + start + ",32 100 @th," + (start + 32)
-                + ",32 " + length + " @th," + (start + 64) + ",8 " + step + " @th," + (start + 13 * Byte.SIZE) + ",32 ";
-        for (Inet4Address address : movingAddresses) {
-            String announced = Integer.toUnsignedString(SocketName.numberOf(address));
-            for (String match : List.of(announced, "0 ip saddr " + address.getHostAddress())) {
-                // Two rules, because a full set ends the evaluation of the first.
-                text.append(registration + match + " update @refused { ip saddr }\n");
-                text.append(registration + match + " drop\n");
-            }
-        }
     }
 
     /**

@@ -42,7 +42,12 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     public static final int MAX_FENCED_SESSIONS = 4096;
 
     /** Must equal {@code CHANNEL_VARIABLE} in {@code native/interposer/shared.h}. */
-    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_9";
+    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_10";
+
+    // The values of enum lending in native/interposer/shared.h.
+    private static final long NOT_LENDING = 0;
+    private static final long HOLDING = 1;
+    private static final long LENDING = 2;
 
     private static final int MAX_EVENTS = 256;
     private static final int EVENT_FIELDS = 4;
@@ -140,7 +145,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
         return interposer;
     }
 
-    /** Returns the interposer of an mfsmaster that runs without the library, for the given reason. */
+    /** Returns the interposer of an mfsmaster that runs without the library, and must therefore never serve. */
     public static Interposer inactive(String reason) {
         return new Interposer(Optional.empty(), Optional.of(reason));
     }
@@ -338,30 +343,30 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     }
 
     /**
-     * Makes the library lend the socket of each client that registers from now on. Until {@link #keepLending} is first
-     * called, these clients wait for the caller without a limit.
+     * Opens the channel for the loans, and keeps mfsmaster from reading the requests of the clients that register
+     * from now on. They wait for {@link #lend} or {@link #stopLending}.
      *
      * @throws IOException if the interposer is inactive or closed
      */
-    public synchronized LoanChannel startLending() throws IOException {
+    public synchronized LoanChannel openLoans() throws IOException {
         requireOpen();
         var channel = new LoanChannel(FileDescriptor.owning(OPEN_LOANS.call(link)));
-        keepLending(Long.MAX_VALUE, false);
+        callIfOpen(LEND, link, HOLDING, 0L);
         return channel;
     }
 
     /**
-     * Shows that the proxy is alive. After the given time, the library serves new clients directly, and reports them.
+     * Makes the library lend the socket of each new client. A client whose socket cannot be lent waits.
      *
      * @param reportsAppends whether the library sends {@link LoanEvent.Appended}
      */
-    public void keepLending(long untilNanos, boolean reportsAppends) {
-        callIfOpen(LEND, link, untilNanos, reportsAppends ? 1L : 0L);
+    public void lend(boolean reportsAppends) {
+        callIfOpen(LEND, link, LENDING, reportsAppends ? 1L : 0L);
     }
 
     /** Lets mfsmaster serve new clients directly. Loans that are on their way still arrive. */
     public void stopLending() {
-        keepLending(0, false);
+        callIfOpen(LEND, link, NOT_LENDING, 0L);
     }
 
     /**
@@ -388,7 +393,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
                 : Optional.of(new SocketName((int) (peer >>> Character.SIZE), (char) peer).toSocketAddress());
     }
 
-    /** Returns whether the library has ever lost a {@link LoanEvent.Bypassed} or a {@link LoanEvent.Appended}. */
+    /** Returns whether the library has ever lost a {@link LoanEvent.Appended}. */
     public boolean hasLostReports() {
         return callIfOpen(HAS_LOST_REPORTS, link) != 0;
     }

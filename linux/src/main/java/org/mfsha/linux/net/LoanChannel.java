@@ -40,7 +40,6 @@ public final class LoanChannel implements AutoCloseable {
     private static final int INODE = 7;
     private static final int LENT = 1;
     private static final int DECLINED = 2;
-    private static final int BYPASSED = 3;
     private static final int APPENDED = 4;
 
     private final FileDescriptor descriptor;
@@ -79,7 +78,6 @@ public final class LoanChannel implements AutoCloseable {
                 switch (Math.clamp(fields[KIND], 0, Integer.MAX_VALUE)) {
                     case LENT -> loan(fields);
                     case DECLINED -> new LoanEvent.Declined(fields[ID]);
-                    case BYPASSED -> new LoanEvent.Bypassed(fields[SESSION]);
                     case APPENDED -> new LoanEvent.Appended(fields[SESSION], fields[INODE]);
                     default -> throw new IOException("the interposer sent the unknown message " + fields[KIND]);
                 });

@@ -28,9 +28,6 @@ public sealed interface LoanEvent {
     /** The library has not taken an offered socket back. It holds mfsmaster's output for up to 100 ms. */
     record Declined(long id) implements LoanEvent {}
 
-    /** mfsmaster serves a connection of this session directly, because its socket could not be lent. */
-    record Bypassed(long session) implements LoanEvent {}
-
     /** mfsmaster has reserved an offset for an append. Further appends of the session to that file may be left out. */
     record Appended(long session, long inode) implements LoanEvent {}
 }

@@ -9,14 +9,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.linux.Await;
 import org.mfsha.linux.Namespace;
@@ -95,28 +93,6 @@ class FirewallIT extends ConnectionFixture {
         abortServerSide();
 
         assertThat(clientReads()).isEqualTo("reset");
-    }
-
-    @ParameterizedTest
-    @CsvSource({"55, 60", "13, 50"})
-    void registrationIsDroppedAndRecordedOnlyIfItAnnouncesTheVirtualIp(int length, byte step) throws Exception {
-        firewall = onServer(() -> Firewall.open(List.of(virtualIp), new Firewall.Ports(19_419, PORT, 19_420)));
-        assertThat(firewall.refuseChunkservers(List.of(virtualIp))).isTrue();
-        onServer(() -> {
-            firewall.apply(EnumSet.noneOf(Firewall.Rule.class));
-            return true;
-        });
-        var registration =
-                ByteBuffer.allocate(8 + length).putInt(100).putInt(length).put(step);
-
-        client.getOutputStream().write(registration.array());
-        assertThat(accepted.getInputStream().readNBytes(8 + length)).isEqualTo(registration.array());
-        assertThat(onServer(firewall::refusedChunkservers)).isEmpty();
-
-        client.getOutputStream()
-                .write(registration.put(13, virtualIp.getAddress()).array());
-        assertReceivesNothing(accepted);
-        assertThat(onServer(firewall::refusedChunkservers)).containsExactly((Inet4Address) client.getLocalAddress());
     }
 
     private void suppressCloses() throws Exception {

@@ -137,7 +137,7 @@ class InterposerBindingTest {
         assertThatIOException()
                 .isThrownBy(() -> interposer.subscribe(0, address, address, AckKey.random()))
                 .withMessageContaining("has not loaded");
-        assertThatIOException().isThrownBy(interposer::startLending).withMessageContaining("has not loaded");
+        assertThatIOException().isThrownBy(interposer::openLoans).withMessageContaining("has not loaded");
         assertThatIOException()
                 .isThrownBy(() -> interposer.connectAs(Inet4Address.ofLiteral("10.0.0.1")))
                 .withMessageContaining("has not loaded");

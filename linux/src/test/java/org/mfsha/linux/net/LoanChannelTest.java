@@ -76,7 +76,7 @@ class LoanChannelTest {
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         interposer.attach(Long.parseLong(evaluate("os.getpid()")));
-        channel = interposer.startLending();
+        channel = interposer.openLoans();
         evaluate("agent.recv(100), receive(agent), (loans := received)");
     }
 
@@ -107,10 +107,9 @@ class LoanChannelTest {
 
     @Test
     void receivesEachReportOnceAndInOrder() throws IOException {
-        evaluate("send(2), send(3), send(4)");
+        evaluate("send(2), send(4)");
 
         assertThat(channel.receive()).contains(new LoanEvent.Declined(11));
-        assertThat(channel.receive()).contains(new LoanEvent.Bypassed(12));
         assertThat(channel.receive()).contains(new LoanEvent.Appended(12, 16));
         assertThat(channel.receive()).isEmpty();
     }

@@ -304,15 +304,14 @@ public final class TakeoverEntries implements AutoCloseable {
      *
      * @param lost the entries of the previous master that this changelog lacks
      * @param lostHost the dotted IPv4 addresses of the previous leader if its host may be down, otherwise empty
-     * @param proxied whether the recovery proxy will handle the clients' requests
      */
-    public ChunkOperationCheck checkChunkOperations(LostTail lost, Set<String> lostHost, boolean proxied) {
+    public ChunkOperationCheck checkChunkOperations(LostTail lost, Set<String> lostHost) {
         List<ChunkOperation> unfinished = operations.operations();
         Set<Long> open = unfinished.stream()
                 .map(ChunkOperation::inode)
                 .filter(inode -> locks.hasAllOpenFiles() && locks.openInodes().sessionsHolding(inode, 1) > 0)
                 .collect(Collectors.toSet());
-        boolean canFailWrites = proxied && !lost.mayHaveReachedClients();
+        boolean canFailWrites = !lost.mayHaveReachedClients();
         return new ChunkOperationCheck(
                 unfinished,
                 chunkservers.endpoints(),
@@ -339,9 +338,8 @@ public final class TakeoverEntries implements AutoCloseable {
      * @param version the version of the first entry to append; must equal {@link #nextVersion}
      * @param nowSeconds the current time in seconds since 1970
      * @param lost the entries of the previous master that this changelog lacks
-     * @param proxied whether the recovery proxy will handle the clients' requests
      */
-    public Plan plan(long version, long nowSeconds, LostTail lost, boolean proxied) {
+    public Plan plan(long version, long nowSeconds, LostTail lost) {
         if (version != nextVersion) {
             throw new IllegalArgumentException("takeover entries were requested at version " + version
                     + ", but the next changelog version is " + nextVersion);
@@ -361,8 +359,7 @@ public final class TakeoverEntries implements AutoCloseable {
             }
             boolean unlock = switch (lock.cause()) {
                 case TRUNCATE -> true;
-                case WRITE ->
-                    locks.hasAllOpenFiles() && locks.openInodes().sessionsHolding(lock.inode(), 2) <= (proxied ? 0 : 1);
+                case WRITE -> locks.hasAllOpenFiles() && locks.openInodes().sessionsHolding(lock.inode(), 1) == 0;
                 case SHARED_WRITE, UNKNOWN -> false;
             };
             if (unlock) {

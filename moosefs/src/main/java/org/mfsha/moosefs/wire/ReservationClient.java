@@ -64,7 +64,6 @@ public final class ReservationClient {
     private final Access access;
     private final long deadlineNanos;
     private final Set<Long> completeSessions = new HashSet<>();
-    private final Set<Long> connectedSessions = new HashSet<>();
     private final Map<Long, Reserved> found = new HashMap<>();
 
     /** @param timeout limits all work of this instance, from now on */
@@ -87,9 +86,6 @@ public final class ReservationClient {
             List<Mount> mounts = listMounts();
             List<Mount> writers = new ArrayList<>();
             for (Mount mount : mounts) {
-                if (mount.connected) {
-                    connectedSessions.add(mount.session.id());
-                }
                 if (mount.writable && mount.openFiles > 0) {
                     writers.add(mount);
                 } else {
@@ -127,11 +123,6 @@ public final class ReservationClient {
                     e.getMessage());
         }
         return new AppendReservations(completeSessions, List.copyOf(found.values()), writer);
-    }
-
-    /** Returns whether {@link #read} found the session connected. */
-    public boolean wasConnected(long session) {
-        return connectedSessions.contains(session);
     }
 
     /**

@@ -26,7 +26,7 @@ public final class MetadataFuzzer {
         try {
             MetadataFile file = MetadataFile.open(FILE);
             try (TakeoverEntries takeover = TakeoverEntries.from(file, NOW_SECONDS)) {
-                takeover.plan(file.version(), NOW_SECONDS, new LostTail(true, 1), true);
+                takeover.plan(file.version(), NOW_SECONDS, new LostTail(true, 1));
             }
             ReplayFilter.from(file, _ -> false);
             PathResolver.before(

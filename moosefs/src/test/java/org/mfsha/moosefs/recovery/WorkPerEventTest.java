@@ -81,8 +81,8 @@ final class WorkPerEventTest {
                 });
             }
             perMount("the takeover", () -> {
-                InheritedState inherited = planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true)
-                        .inherited();
+                InheritedState inherited =
+                        planner.plan(planner.nextVersion(), NOW, LostTail.NONE).inherited();
                 assertThat(inherited.writes()).hasSize(size);
                 scenario = new Scenario(inherited, true, Duration.ZERO);
             });

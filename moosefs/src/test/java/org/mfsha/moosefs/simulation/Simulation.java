@@ -499,13 +499,13 @@ final class Simulation {
                 LostTail bound = complete ? lost : LostTail.UNBOUNDED;
                 Set<String> lostHost = predecessor.lostHost();
                 chunks = new ChunkCheck(this, stored)
-                        .run(planner.checkChunkOperations(bound, lostHost, true), lostHost, complete);
+                        .run(planner.checkChunkOperations(bound, lostHost), lostHost, complete);
                 planner.resolved(chunks);
             }
             Map<Long, ReplyRecord> records =
                     names.map(SharedNames::recordsAtTakeover).orElse(Map.of());
             planner.useReplyRecords(complete ? records : Map.of());
-            TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), wallSeconds(), lost, proxied);
+            TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), wallSeconds(), lost);
             plan.entries().stream()
                     .filter(entry -> !entry.text().contains("CHUNKADD")) // A thousand chunks that no file uses.
                     .forEach(entry -> stored.add(takeoverEntry(entry)));

@@ -64,7 +64,7 @@ public final class ChangelogFuzzer {
         }
         boolean tailMayBeLost = input.length % 64 == 0; // Rarely, because it adds a thousand entries.
         for (ChangelogEntry planned : takeover.plan(
-                        takeover.nextVersion(), NOW_SECONDS, new LostTail(tailMayBeLost, tailMayBeLost ? 1 : 0), true)
+                        takeover.nextVersion(), NOW_SECONDS, new LostTail(tailMayBeLost, tailMayBeLost ? 1 : 0))
                 .entries()) {
             takeover.accept(planned);
         }

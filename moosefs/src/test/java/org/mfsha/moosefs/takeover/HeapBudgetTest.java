@@ -128,7 +128,7 @@ class HeapBudgetTest {
         }
 
         private InheritedState inherited() {
-            return entries.plan(entries.nextVersion(), NOW, LostTail.NONE, true).inherited();
+            return entries.plan(entries.nextVersion(), NOW, LostTail.NONE).inherited();
         }
     }
 }

@@ -67,7 +67,7 @@ final class ManyFreedInodesIT {
     public static void main(String[] arguments) throws IOException {
         try (TakeoverEntries entries = TakeoverEntries.from(MetadataFile.open(Path.of(arguments[0])), 0)) {
             entries.accept(new ChangelogEntry(1, arguments[1]));
-            entries.plan(2, 0, LostTail.UNBOUNDED, true).entries().forEach(entry -> System.out.println(entry.text()));
+            entries.plan(2, 0, LostTail.UNBOUNDED).entries().forEach(entry -> System.out.println(entry.text()));
         }
     }
 }

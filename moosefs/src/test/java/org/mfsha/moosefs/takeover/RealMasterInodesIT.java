@@ -140,8 +140,8 @@ class RealMasterInodesIT {
         try (TakeoverEntries planner = plannerFor(replica);
                 ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
             long now = Instant.now().getEpochSecond();
-            changelog.appendAll(planner.plan(planner.nextVersion(), now, LostTail.UNBOUNDED, false)
-                    .entries());
+            changelog.appendAll(
+                    planner.plan(planner.nextVersion(), now, LostTail.UNBOUNDED).entries());
         }
         try (RealMaster promoted = RealMaster.startOn(directory.resolve("promoted"), replica.directory())) {
             Path file = Files.createFile(promoted.mount().resolve("new"));
@@ -170,7 +170,7 @@ class RealMasterInodesIT {
         try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
             changelog.append(new ChangelogEntry(changelog.nextVersion(), now + "|" + rule));
             planner = plannerFor(replica);
-            TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), now, new LostTail(true, 1), false);
+            TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), now, new LostTail(true, 1));
             assertThat(plan.idsAreSafe()).isTrue();
             changelog.appendAll(plan.entries());
             assertThat(OfflineRestore.run(replica.directory()).version()).isEqualTo(changelog.nextVersion());
@@ -190,7 +190,7 @@ class RealMasterInodesIT {
 
     private List<ChangelogEntry> appendTakeoverEntries(ReplicaDir replica, long seconds) throws IOException {
         TakeoverEntries planner = plannerFor(replica);
-        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), seconds, new LostTail(true, 1), false);
+        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), seconds, new LostTail(true, 1));
         assertThat(plan.idsAreSafe()).isTrue();
         try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
             for (ChangelogEntry entry : plan.entries()) {

@@ -86,7 +86,7 @@ class RealMasterTakeoverIT {
         try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
             TakeoverEntries planner = plannerFor(replica);
             TakeoverEntries.Plan plan =
-                    planner.plan(changelog.nextVersion(), Instant.now().getEpochSecond(), LostTail.NONE, false);
+                    planner.plan(changelog.nextVersion(), Instant.now().getEpochSecond(), LostTail.NONE);
             assertThat(plan.entries())
                     .extracting(ChangelogEntry::text)
                     .anyMatch(text -> text.contains("SESDISCONNECTED("));
@@ -160,7 +160,7 @@ class RealMasterTakeoverIT {
             if (planner.needsConnectedSessions()) {
                 planner.onConnectedSessions(connected, Instant.now().getEpochSecond());
             }
-            changelog.appendAll(planner.plan(changelog.nextVersion(), seconds, LostTail.NONE, true)
+            changelog.appendAll(planner.plan(changelog.nextVersion(), seconds, LostTail.NONE)
                     .entries());
         }
         return replica.directory();
@@ -204,7 +204,7 @@ class RealMasterTakeoverIT {
         long now = Instant.now().getEpochSecond();
         try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
             for (ChangelogEntry entry : plannerFor(replica)
-                    .plan(changelog.nextVersion(), now, new LostTail(true, 1), false)
+                    .plan(changelog.nextVersion(), now, new LostTail(true, 1))
                     .entries()) {
                 changelog.append(entry);
             }
@@ -283,8 +283,8 @@ class RealMasterTakeoverIT {
             changelog.append(new ChangelogEntry(changelog.nextVersion(), now + "|UNLOCK(2)"));
             changelog.append(new ChangelogEntry(changelog.nextVersion(), now + "|TRUNC(" + inode + ",1):2"));
             TakeoverEntries planner = plannerFor(replica);
-            for (ChangelogEntry entry : planner.plan(changelog.nextVersion(), now, LostTail.NONE, false)
-                    .entries()) {
+            for (ChangelogEntry entry :
+                    planner.plan(changelog.nextVersion(), now, LostTail.NONE).entries()) {
                 if (withTakeoverEntries) {
                     changelog.append(entry);
                 }

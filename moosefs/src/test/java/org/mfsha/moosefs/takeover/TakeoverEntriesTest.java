@@ -41,7 +41,7 @@ class TakeoverEntriesTest {
         }
 
         assertThat(planner.exceededLimits()).containsExactly("locked chunks");
-        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true)
+        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE)
                         .inherited()
                         .writes())
                 .extracting(OpenWrite::isLocated, OpenWrite::lockTimeout)
@@ -75,7 +75,7 @@ class TakeoverEntriesTest {
         planner.onConnectedSessions(Set.of(3L), 990);
         planner.accept(new ChangelogEntry(planner.nextVersion(), "995|ACQUIRE(1,5)"));
 
-        var plan = planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true);
+        var plan = planner.plan(planner.nextVersion(), NOW, LostTail.NONE);
 
         assertThat(plan.mounts().disconnectedFor()).containsOnlyKeys(2L);
     }
@@ -114,7 +114,7 @@ class TakeoverEntriesTest {
                 "2001|SESDISCONNECTED(2)");
 
         InheritedState inherited =
-                planner.plan(planner.nextVersion(), 5_600, LostTail.NONE, true).inherited();
+                planner.plan(planner.nextVersion(), 5_600, LostTail.NONE).inherited();
         assertThat(inherited.sessions()).containsExactlyInAnyOrder(2L, 3L);
         assertThat(inherited.openers(5)).containsExactlyInAnyOrder(2L, 3L);
     }
@@ -129,12 +129,12 @@ class TakeoverEntriesTest {
         Duration outage = Duration.ofSeconds(2);
 
         PreviousMounts mounts =
-                planner.plan(planner.nextVersion(), 2_010, LostTail.NONE, true).mounts();
+                planner.plan(planner.nextVersion(), 2_010, LostTail.NONE).mounts();
         assertThat(mounts.departed(outage, Set.of())).isEqualTo(Map.of(1L, Duration.ofSeconds(10)));
         assertThat(mounts.departed(outage, Set.of(3L))).as("after a switchover").isEmpty();
 
         planner.accept(new ChangelogEntry(planner.nextVersion(), "2008|SESDISCONNECTED(3)"));
-        mounts = planner.plan(planner.nextVersion(), 2_010, LostTail.NONE, true).mounts();
+        mounts = planner.plan(planner.nextVersion(), 2_010, LostTail.NONE).mounts();
         assertThat(mounts.departed(outage, Set.of())).isEmpty();
     }
 
@@ -158,7 +158,7 @@ class TakeoverEntriesTest {
     @Test
     void entriesContinueVersionSequenceWithNonDecreasingTimestamps() throws Exception {
         TakeoverEntries planner = plannerAfter(sessions(1, 2), "2000|ACCESS(1)");
-        assertThat(planner.plan(11, NOW, LostTail.NONE, false).entries())
+        assertThat(planner.plan(11, NOW, LostTail.NONE).entries())
                 .containsExactly(
                         new ChangelogEntry(11, "2000|SESDISCONNECTED(1)"),
                         new ChangelogEntry(12, "2000|SESDISCONNECTED(2)"));
@@ -184,11 +184,12 @@ class TakeoverEntriesTest {
     }
 
     @Test
-    void unlocksUnfinishedWriteWhenOneSessionHasFileOpen() throws Exception {
+    void unlocksUnfinishedWriteWhenTheLastSessionHasClosedTheFile() throws Exception {
         assertThat(plannedEntries(plannerAfter(
                         Map.of("OPEN 1.0", TestMetadataFiles.openFiles(1, 5, 2, 5)),
                         "990|RELEASE(2,5)",
-                        "995|WRITE(5,0,1,1):77")))
+                        "995|WRITE(5,0,1,1):77",
+                        "996|RELEASE(1,5)")))
                 .containsExactly("1000|UNLOCK(77)");
     }
 
@@ -198,12 +199,12 @@ class TakeoverEntriesTest {
                 Map.of("OPEN 1.0", TestMetadataFiles.openFiles(1, 5)), "990|ACQUIRE(2,5)", "995|WRITE(5,3,1,1):77");
 
         assertThat(plannedEntries(planner)).isEmpty();
-        assertThat(planWithProxy(planner).inherited().openers(5)).containsExactlyInAnyOrder(1L, 2L);
+        assertThat(plan(planner).inherited().openers(5)).containsExactlyInAnyOrder(1L, 2L);
     }
 
     @Test
     void leavesWriteLockToTheProxyUnlessNoSessionHasTheFileOpen() throws Exception {
-        TakeoverEntries.Plan plan = planWithProxy(plannerAfter(
+        TakeoverEntries.Plan plan = plan(plannerAfter(
                 Map.of(), "980|ACQUIRE(1,5)", "985|WRITE(5,3,1,1):77", "986|WRITE(6,0,1,1):78", "995|ACCESS(1)"));
 
         assertThat(plan.entries()).extracting(ChangelogEntry::text).containsExactly("1000|UNLOCK(78)");
@@ -215,7 +216,7 @@ class TakeoverEntriesTest {
     /** A lock that a snapshot shares would otherwise wait for the absent mount for 81 s. */
     @Test
     void sessionThatDisconnectedBeforeTheGrantCannotOwnTheLock() throws Exception {
-        InheritedState inherited = planWithProxy(plannerAfter(
+        InheritedState inherited = plan(plannerAfter(
                         Map.of(
                                 "SESS 1.6",
                                 TestMetadataFiles.sessions(1, 2, 3, 4),
@@ -235,7 +236,7 @@ class TakeoverEntriesTest {
 
     @Test
     void disconnectedSessionMayOwnALaterLockWithMooseFs3() throws Exception {
-        InheritedState inherited = planWithProxy(plannerAfter(
+        InheritedState inherited = plan(plannerAfter(
                         sessions(1), "940|ACQUIRE(1,5)", "950|SESDISCONNECTED(1)", "985|WRITE(5,3,1,1):77"))
                 .inherited();
 
@@ -252,7 +253,7 @@ class TakeoverEntriesTest {
                 "991|UNLOCK(71)",
                 "995|WRITE(5,0,0,1):71");
 
-        assertThat(planWithProxy(planner).inherited().writes())
+        assertThat(plan(planner).inherited().writes())
                 .extracting(OpenWrite::previousLength)
                 .containsExactly(0L);
     }
@@ -268,7 +269,7 @@ class TakeoverEntriesTest {
                 "980|UNLOCK(72)",
                 "995|ACCESS(6)");
 
-        assertThat(planWithProxy(planner).inherited().recentWrites())
+        assertThat(plan(planner).inherited().recentWrites())
                 .containsExactly(
                         new InheritedState.RecentWrite(72, 5, 1, true), new InheritedState.RecentWrite(73, 6, 0, true));
     }
@@ -291,7 +292,7 @@ class TakeoverEntriesTest {
                 entry,
                 "995|ACCESS(6)");
 
-        assertThat(planWithProxy(planner).inherited().recentWrites())
+        assertThat(plan(planner).inherited().recentWrites())
                 .containsExactly(new InheritedState.RecentWrite(71, 5, 0, writerHasFileOpen));
     }
 
@@ -304,7 +305,7 @@ class TakeoverEntriesTest {
                 "996|LENGTH(5,100,0)");
 
         assertThat(plannedEntries(planner)).isEmpty();
-        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE, false)
+        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE)
                         .inherited()
                         .writes())
                 .containsExactly(
@@ -314,7 +315,7 @@ class TakeoverEntriesTest {
     @Test
     void deletedSessionNoLongerHoldsFilesOpen() throws Exception {
         assertThat(plannedEntries(plannerAfter(
-                        Map.of("OPEN 1.0", TestMetadataFiles.openFiles(1, 5, 2, 5)),
+                        Map.of("OPEN 1.0", TestMetadataFiles.openFiles(2, 5)),
                         "995|WRITE(5,0,1,1):77",
                         "996|SESDEL(2)")))
                 .containsExactly("1000|UNLOCK(77)");
@@ -334,7 +335,7 @@ class TakeoverEntriesTest {
             planner.accept(new ChangelogEntry(planner.nextVersion(), "996|" + operation));
         }
 
-        assertThat(planWithProxy(planner).inherited().writes())
+        assertThat(plan(planner).inherited().writes())
                 .extracting(OpenWrite::shared)
                 .containsExactly(false);
     }
@@ -364,7 +365,7 @@ class TakeoverEntriesTest {
         TakeoverEntries planner =
                 plannerAfter(Map.of("CHNK 1.1", TestMetadataFiles.chunks(71, 1100, 72, 700_000, 73, 0, 74, 999)));
         assertThat(plannedEntries(planner)).isEmpty();
-        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE, false)
+        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE)
                         .inherited()
                         .writes())
                 .extracting(OpenWrite::chunkId)
@@ -377,7 +378,7 @@ class TakeoverEntriesTest {
                 plannerAfter(Map.of(), "990|CHUNKADD(70,1,5000)", "995|WRITE(5,0,1,1):77", "996|UNLOCK(77)");
 
         assertThat(plannedEntries(planner)).isEmpty();
-        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false)
+        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1))
                         .entries())
                 .hasSize(1001)
                 .startsWith(new ChangelogEntry(13, "1000|CHUNKADD(78,1,605800)"))
@@ -401,8 +402,7 @@ class TakeoverEntriesTest {
                 "992|SESDEL(5)");
 
         assertThat(planner.mounts()).containsExactly("10.0.0.1 /mnt/a,b");
-        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.UNBOUNDED, false)
-                        .entries())
+        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.UNBOUNDED).entries())
                 .extracting(ChangelogEntry::text)
                 .contains("1000|SESSION():6", "1000|SESSION():1005");
     }
@@ -411,7 +411,7 @@ class TakeoverEntriesTest {
     void reservationStartsAtNextChunkIdOfCheckpoint() throws Exception {
         TakeoverEntries planner = plannerAfter(Map.of("CHNK 1.1", TestMetadataFiles.chunks()), "990|TRUNC(5,0):7");
 
-        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false)
+        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1))
                         .entries())
                 .extracting(ChangelogEntry::text)
                 .contains("1000|CHUNKADD(1000,1,605800)")
@@ -425,7 +425,7 @@ class TakeoverEntriesTest {
         chunks.putLong(72).putInt(1).putInt(1100).put((byte) 0).put((byte) 1).put(new byte[4]);
         TakeoverEntries planner = plannerAfter(Map.of("CHNK 1.2", chunks.array()));
 
-        assertThat(planner.plan(planner.nextVersion(), 0, LostTail.NONE, false)
+        assertThat(planner.plan(planner.nextVersion(), 0, LostTail.NONE)
                         .inherited()
                         .writes())
                 .extracting(OpenWrite::chunkId, OpenWrite::isLocated)
@@ -479,7 +479,7 @@ class TakeoverEntriesTest {
                 plannerAfter(Map.of(), "995|TRUNC(5,0):71", "995|WRITE(5,1,1,1):72", "996|WORMSEAL(5)");
 
         assertThat(plannedEntries(planner)).isEmpty();
-        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, LostTail.NONE, false);
+        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, LostTail.NONE);
         assertThat(plan.inherited().writes()).extracting(OpenWrite::chunkId).containsExactly(71L, 72L);
     }
 
@@ -501,7 +501,7 @@ class TakeoverEntriesTest {
                 "990|WRITEMANY(5,0,1790000000):1000,1001,1002",
                 "991|SEAL(7)");
 
-        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false)
+        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1))
                         .entries())
                 .extracting(ChangelogEntry::text)
                 .hasSize(1001)
@@ -514,7 +514,7 @@ class TakeoverEntriesTest {
         TakeoverEntries planner =
                 plannerAfter(Map.of("CHNK 2.0", new byte[100]), "990|WRITE(5,0,1,1):7", "991|UNLOCK(7)");
 
-        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false);
+        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1));
         assertThat(plan.entries()).isEmpty();
         assertThat(plan.idsAreSafe()).isFalse();
         assertThat(planner.unrecognized()).containsExactly("section CHNK 2.0");
@@ -535,7 +535,7 @@ class TakeoverEntriesTest {
     void reservesChunkIdsAfterThoseThatChunkserversHaveReported(String operation, long firstId) throws Exception {
         TakeoverEntries planner = plannerAfter(Map.of("CHNK 1.1", TestMetadataFiles.chunks()), "990|" + operation);
 
-        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false)
+        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1))
                         .entries()
                         .getFirst()
                         .text())
@@ -547,7 +547,7 @@ class TakeoverEntriesTest {
         TakeoverEntries planner =
                 plannerAfter(Map.of("CHNK 2.0", new byte[100], "NODE 1.4", TestMetadataFiles.inodes(1)));
 
-        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false);
+        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1));
 
         assertThat(plan.entries()).isNotEmpty();
         assertThat(plan.idsAreSafe()).isFalse();
@@ -561,7 +561,7 @@ class TakeoverEntriesTest {
         TakeoverEntries planner =
                 plannerAfter(Map.of(), "980|ACQUIRE(1,5)", "985|WRITE(5,1,1,1):77", "986|" + operation);
 
-        assertThat(planWithProxy(planner).inherited().writes())
+        assertThat(plan(planner).inherited().writes())
                 .extracting(OpenWrite::shared)
                 .containsExactly(shared);
     }
@@ -570,7 +570,7 @@ class TakeoverEntriesTest {
     void assumesThatEverySessionHasEveryFileOpenAfterAnUnknownEntry() throws Exception {
         TakeoverEntries planner = plannerAfter(sessions(1, 2), "1020|UNLOCK(71)", "1020|SEAL(7)");
 
-        TakeoverEntries.Plan plan = planWithProxy(planner);
+        TakeoverEntries.Plan plan = plan(planner);
 
         assertThat(plan.inherited().openers(5)).containsExactlyInAnyOrder(1L, 2L);
         assertThat(plan.entries()).noneMatch(entry -> entry.text().contains("UNLOCK"));
@@ -591,13 +591,13 @@ class TakeoverEntriesTest {
     }
 
     private static List<String> plannedEntries(TakeoverEntries planner) {
-        return planner.plan(planner.nextVersion(), NOW, LostTail.NONE, false).entries().stream()
+        return planner.plan(planner.nextVersion(), NOW, LostTail.NONE).entries().stream()
                 .map(ChangelogEntry::text)
                 .toList();
     }
 
-    private static TakeoverEntries.Plan planWithProxy(TakeoverEntries planner) {
-        return planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true);
+    private static TakeoverEntries.Plan plan(TakeoverEntries planner) {
+        return planner.plan(planner.nextVersion(), NOW, LostTail.NONE);
     }
 
     @ParameterizedTest
@@ -609,7 +609,7 @@ class TakeoverEntriesTest {
         TakeoverEntries planner = plannerAfter(
                 Map.of(), ("990|ACQUIRE(1,5) 990|WRITE(5,0,1,1):77 " + end + " 991|WRITE(5,0,0,1):77").split(" "));
 
-        assertThat(planWithProxy(planner).inherited().writes())
+        assertThat(plan(planner).inherited().writes())
                 .extracting(OpenWrite::previousLength)
                 .containsExactly(length);
     }
@@ -624,7 +624,7 @@ class TakeoverEntriesTest {
         String attempts = "990|ACQUIRE(1,5) 990|WRITE(5,0,1,1):77 991|UNLOCK(77) 994|WRITE(5,0,0,1):77 ";
         TakeoverEntries planner = plannerAfter(Map.of(), (attempts + end).split(" "));
 
-        assertThat(planWithProxy(planner).inherited().sleepingWrites().getOrDefault(5L, Duration.ZERO))
+        assertThat(plan(planner).inherited().sleepingWrites().getOrDefault(5L, Duration.ZERO))
                 .hasMillis(millis);
     }
 }

@@ -97,7 +97,7 @@ class UnknownMooseFsIT {
         for (String line : Files.readAllLines(replica.changelog())) {
             planner.accept(ChangelogEntry.split(line));
         }
-        TakeoverEntries.Plan plan = planner.plan(version + 2, SampleFileSystem.NOW + 3, new LostTail(true, 1), false);
+        TakeoverEntries.Plan plan = planner.plan(version + 2, SampleFileSystem.NOW + 3, new LostTail(true, 1));
         assertThat(plan.entries()).extracting(ChangelogEntry::text).containsExactly("1800000003|SESDISCONNECTED(7)");
         assertThat(plan.idsAreSafe()).isFalse();
         assertThat(planner.unrecognized())
@@ -134,8 +134,7 @@ class UnknownMooseFsIT {
 
     private MetadataFile restoredWith(String name, TakeoverEntries planner) throws Exception {
         List<ChangelogEntry> entries = new ArrayList<>(history);
-        for (ChangelogEntry entry : planner.plan(
-                        planner.nextVersion(), SampleFileSystem.NOW + 1, new LostTail(true, 1), false)
+        for (ChangelogEntry entry : planner.plan(planner.nextVersion(), SampleFileSystem.NOW + 1, new LostTail(true, 1))
                 .entries()) {
             entries.add(entry);
             planner.accept(entry);

@@ -18,11 +18,6 @@ record InterposerCheck(Optional<Failure> failure) implements Check {
         if (failure.equals(Optional.of(Failure.NO_EXEC))) {
             return List.of(ProblemId.CONFIG_ERROR.local(Failure.NO_EXEC.cause(), Failure.NO_EXEC.remedy()));
         }
-        return failure.stream()
-                .map(found -> ProblemId.INTERPOSER_INACTIVE.local(
-                        "mfsmaster will run without the interposer, so this node can lead only asynchronously",
-                        found.cause(),
-                        found.remedy()))
-                .toList();
+        return failure.map(Failure::problem).stream().toList();
     }
 }

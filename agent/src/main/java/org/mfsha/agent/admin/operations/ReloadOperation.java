@@ -1,6 +1,5 @@
 package org.mfsha.agent.admin.operations;
 
-import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
@@ -53,7 +52,6 @@ public final class ReloadOperation implements Operation<Api.Empty, String> {
                                 + " contains no key that the agent uses, so this node would lose contact "
                                 + "with the others. Restore the file, and see `mfsha rotate-key --help`");
             }
-            settings.requireSupported(reloaded);
             List<String> changes = ConfigReader.changes(before, reloaded);
             ring.replace(keys);
             settings.reloaded(reloaded);
@@ -62,7 +60,7 @@ public final class ReloadOperation implements Operation<Api.Empty, String> {
                             + "; to apply changes to the MooseFS configuration files, run `mfsha apply`"
                             + ResultId.UNCHANGED.tag()
                     : String.join(", ", changes);
-        } catch (ConfigException | KeyException | IOException e) {
+        } catch (ConfigException | KeyException e) {
             throw new OperationException("nothing was changed:\n" + e.getMessage());
         }
     }

@@ -24,7 +24,6 @@ import org.mfsha.agent.requests.Requests;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.status.ProblemRegistry;
-import org.mfsha.core.replica.SynchronousStandbys.Mode;
 import org.mfsha.moosefs.files.DurableFile;
 
 /**
@@ -39,7 +38,6 @@ public final class SettingsSync {
 
     private final Members members;
     private final HealthTable health;
-    private final ProblemRegistry registry;
     private final Consumer<Config> reconfigure;
     private final ConfigRequests requests;
     private final Path file;
@@ -63,7 +61,6 @@ public final class SettingsSync {
         Config config = members.config();
         this.members = members;
         this.health = health;
-        this.registry = registry;
         this.requests = new ConfigRequests(members, health, requester);
         this.reconfigure = reconfigure;
         this.file = config.source().file();
@@ -94,22 +91,6 @@ public final class SettingsSync {
         return current;
     }
 
-    /**
-     * Refuses a change to strict mode while the interposer is inactive. As the leader, this node would continue to
-     * acknowledge changes that no standby has. As a standby, it could no longer take over.
-     *
-     * @throws IOException if the configuration is refused
-     */
-    public void requireSupported(Config changed) throws IOException {
-        if (changed.synchronous() == Mode.STRICT && members.config().synchronous() != Mode.STRICT) {
-            for (Problem problem : registry.list()) {
-                if (problem.id() == ProblemId.INTERPOSER_INACTIVE) {
-                    throw new IOException("SYNCHRONOUS cannot be strict, because " + problem.text());
-                }
-            }
-        }
-    }
-
     /** Passes the configuration that {@code mfsha reload} has read to all components. */
     public synchronized void reloaded(Config config) {
         current = SharedSettings.of(config);
@@ -128,7 +109,6 @@ public final class SettingsSync {
     /** Returns the changes that the settings would make on this node, or fails if they cannot be installed. */
     List<String> validate(SharedSettings settings) throws IOException {
         try {
-            requireSupported(settings.appliedTo(members.config()));
             return Stream.of(current, SharedSettings.read(file))
                     .flatMap(before -> settings.changesSince(before).stream())
                     .distinct()

@@ -13,6 +13,8 @@ import org.mfsha.agent.status.Impact;
 import org.mfsha.agent.status.NodeStatus;
 import org.mfsha.agent.status.Status;
 import org.mfsha.core.NodeKind;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.replica.Eligibility.Reason;
 
 /**
  * Makes the decisions of {@code mfsha leave} for the operator's options, without I/O. They keep the newest metadata in
@@ -110,7 +112,11 @@ public record LeaveRules(boolean master, boolean force, Optional<Path> metadata,
         if (force && leader.isPresent()) {
             throw new IOException(leader.get() + " is the leader: run this command there, without --force");
         }
-        if (!force && (leader.isPresent() || !lastLeader)) {
+        if (!force
+                && (leader.isPresent()
+                        || !(lastLeader
+                                || status.filter(LeaveRules::isNewestOfBlockedNodes)
+                                        .isPresent()))) {
             throw new IOException("this node is not the leader, so another node may have newer metadata: run this"
                     + " command on the leader; if no node can become the leader, see --force");
         }
@@ -118,6 +124,25 @@ public record LeaveRules(boolean master, boolean force, Optional<Path> metadata,
             throw new IOException("an mfsmaster is already serving at the virtual IP, and may have newer metadata:"
                     + " omit --master on this host");
         }
+    }
+
+    /**
+     * Returns whether no node can take over for lack of the interposer, and none has a longer log than this one. Plain
+     * MooseFS is then the only way to serve with the installed mfsmaster.
+     */
+    private static boolean isNewestOfBlockedNodes(Status status) {
+        Optional<Position> own = status.nodes().stream()
+                .filter(node -> node.name().equals(status.node()) && node.isBlockedBy(Reason.INTERPOSER_INACTIVE))
+                .findFirst()
+                .flatMap(NodeStatus::position);
+        return own.isPresent()
+                && otherReplicas(status).stream()
+                        .filter(node -> !node.isRemote())
+                        .allMatch(node -> node.reachable()
+                                && (node.isBlockedBy(Reason.INTERPOSER_INACTIVE) || node.isBlockedBy(Reason.DISSOLVED))
+                                && node.position()
+                                        .filter(other -> other.compareTo(own.get()) <= 0)
+                                        .isPresent());
     }
 
     /**

@@ -161,12 +161,12 @@ public final class NodeLeave {
      */
     private boolean isLastLeader() throws IOException {
         Optional<Long> recorded = new Dissolution(data).lastLeaderEpoch();
-        return recorded.isPresent()
-                && recorded.get()
-                        == new VoterStateFile(data.resolve("voter-state"))
-                                .load()
-                                .accepted()
-                                .epoch();
+        return recorded.isPresent() && recorded.get() == acceptedEpoch();
+    }
+
+    /** Returns the latest epoch that this node has accepted. */
+    public long acceptedEpoch() throws IOException {
+        return new VoterStateFile(data.resolve("voter-state")).load().accepted().epoch();
     }
 
     /**

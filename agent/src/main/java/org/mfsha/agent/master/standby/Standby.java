@@ -73,6 +73,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
 
     private final LogPosition position;
     private volatile boolean superseded;
+    private volatile Optional<String> failedSelfTest = Optional.empty();
 
     private Standby(
             ReplicaDir replica,
@@ -137,8 +138,11 @@ public final class Standby implements ReplicaLog, AutoCloseable {
                 }
                 emergencySaves.check();
             }
-            master.interposer().attach(pid);
-            master.interposerProblem().ifPresent(found -> LOG.log(Level.WARNING, "{0}", found.message()));
+            launcher.attachInterposer(master, pid);
+            master.interposer()
+                    .problem()
+                    .ifPresent(reason ->
+                            LOG.log(Level.WARNING, "this node cannot take over without the interposer: {0}", reason));
             // The gate has renamed the changelog and removed its own files.
             DurableFile.fsyncDirectory(replica.directory());
             SyncedCheckpoint.update(replica.directory());
@@ -426,9 +430,14 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         return master;
     }
 
-    /** Returns whether mfsmaster runs without the interposer, and could therefore lead only asynchronously. */
-    public boolean lacksInterposer() {
-        return master.interposer().problem().isPresent();
+    /** Returns why the interposer does not work in this mfsmaster, which must then not serve. */
+    public Optional<String> interposerDefect() {
+        return master.interposer().problem().or(() -> failedSelfTest);
+    }
+
+    /** Records that the self-test has failed after mfsmaster had been started with the interposer. */
+    public void distrustInterposer(String reason) {
+        failedSelfTest = Optional.of(reason);
     }
 
     /** Returns the process ID of mfsmaster. */
@@ -511,8 +520,8 @@ public final class Standby implements ReplicaLog, AutoCloseable {
      * Starts the check of the chunk operations that are unfinished at the end of the changelog. Replication must have
      * stopped. See {@link TakeoverEntries#checkChunkOperations} for the parameters.
      */
-    public synchronized ChunkOperationCheck checkChunkOperations(LostTail lost, Set<String> lostHost, boolean proxied) {
-        return takeoverEntries.checkChunkOperations(lost, lostHost, proxied);
+    public synchronized ChunkOperationCheck checkChunkOperations(LostTail lost, Set<String> lostHost) {
+        return takeoverEntries.checkChunkOperations(lost, lostHost);
     }
 
     /**
@@ -543,13 +552,11 @@ public final class Standby implements ReplicaLog, AutoCloseable {
      *
      * @param nowSeconds the wall-clock time in Unix seconds
      * @param lost the entries of the previous leader that this standby lacks
-     * @param proxied whether the recovery proxy will handle the clients' requests
      * @return the appended entries, and the clients' activity for the proxy
      */
-    public synchronized TakeoverEntries.Plan appendTakeoverEntries(long nowSeconds, LostTail lost, boolean proxied)
-            throws IOException {
+    public synchronized TakeoverEntries.Plan appendTakeoverEntries(long nowSeconds, LostTail lost) throws IOException {
         abandonUnwritten();
-        TakeoverEntries.Plan plan = takeoverEntries.plan(changelog.nextVersion(), nowSeconds, lost, proxied);
+        TakeoverEntries.Plan plan = takeoverEntries.plan(changelog.nextVersion(), nowSeconds, lost);
         write(plan.entries()); // One batch: a thousand separate writes would take longer than the rest of the takeover.
         write(filter.corrections(changelog.nextVersion(), nowSeconds));
         changelog.force();
@@ -562,12 +569,6 @@ public final class Standby implements ReplicaLog, AutoCloseable {
                     Level.WARNING,
                     "could not reserve all inode numbers and chunk IDs that the previous leader may have "
                             + "assigned; remount the clients that used it after this node had lost contact with it");
-        }
-        if (!proxied) {
-            plan.inherited()
-                    .writes()
-                    .forEach(write -> LOG.log(
-                            Level.WARNING, "chunk stays locked until its write ends or the lock expires: {0}", write));
         }
         return plan;
     }

@@ -94,6 +94,12 @@ public final class ReplicaBuilder {
         return versions(lifecycle, launcher.installedRelease());
     }
 
+    /** Returns whether a replacement would lack the interposer that this standby has, or that is not known yet. */
+    public boolean wouldLoseInterposer(Standby standby) {
+        return standby.interposerDefect().isEmpty()
+                && !launcher.interposerVerdict().acceptsInstalledProgram();
+    }
+
     /** Returns whether a standby must be replaced; see {@link MasterLauncher#replaysWithOwnSettings}. */
     public boolean replaysWithOwnSettings(Standby standby) {
         return launcher.replaysWithOwnSettings(standby.replica().directory());

@@ -11,10 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.KnownChunkservers;
+import org.mfsha.agent.serving.health.ProtectionWatch;
 import org.mfsha.agent.serving.tasks.LeaderTask;
 import org.mfsha.agent.serving.tasks.RetryUntilDone;
 import org.mfsha.agent.serving.vip.MasterEndpoint;
-import org.mfsha.agent.serving.vip.MasterFirewall;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.workers.Failures;
@@ -43,11 +43,7 @@ final class ChunkMonitor implements LeaderTask {
     /** For this long, the storage classes are not requested again, unless chunks are endangered. */
     private static final long MAX_CLASSES_AGE_NANOS = Duration.ofSeconds(10).toNanos();
 
-    /** Without the interposer, each read runs the nft program. None is made while all chunkservers are present. */
-    private static final int ROUNDS_PER_FIREWALL_READ = 5;
-
     private final MasterEndpoint endpoint;
-    private final MasterFirewall firewall;
     private final KnownChunkservers known;
     private final Placeholders placeholders;
     private final UnverifiedChunks unverified;
@@ -68,8 +64,11 @@ final class ChunkMonitor implements LeaderTask {
     @GuardedBy("this")
     private long classesReadAt;
 
-    /** Used only by the thread that runs the rounds. */
-    private long rounds;
+    /** Whether a poll has ever left all required placeholders registered. */
+    private volatile boolean admitsClients;
+
+    /** Whether placeholders were missing after the latest poll to which mfsmaster has replied. */
+    private volatile boolean lacksPlaceholders;
 
     private volatile Optional<ChunkHealth.Report> report = Optional.empty();
     private volatile List<Problem> problems = List.of();
@@ -79,7 +78,6 @@ final class ChunkMonitor implements LeaderTask {
      */
     ChunkMonitor(
             MasterEndpoint endpoint,
-            MasterFirewall firewall,
             KnownChunkservers known,
             Placeholders placeholders,
             UnverifiedChunks unverified,
@@ -87,7 +85,6 @@ final class ChunkMonitor implements LeaderTask {
             ChunkHealth health,
             RetryUntilDone.Attempt enableJobs) {
         this.endpoint = endpoint;
-        this.firewall = firewall;
         this.known = known;
         this.placeholders = placeholders;
         this.unverified = unverified;
@@ -103,20 +100,25 @@ final class ChunkMonitor implements LeaderTask {
 
     @Override
     public Optional<Duration> runRound() {
-        if (rounds++ % ROUNDS_PER_FIREWALL_READ == 0
-                && report.filter(latest -> latest.chunkservers().absent() == 0).isEmpty()) {
-            readFirewallRefusals();
-        }
-        pollNow();
+        Workers.runOptional(this::poll);
         return Optional.of(INTERVAL); // With a backoff, the placeholders could miss their keep-alives.
     }
 
     /**
-     * Polls once. Call this before any client is admitted, because the end of a write makes mfsmaster run the job for
-     * that chunk (chunks.c, chunk_unlock; 4.59.2).
+     * Polls once, and returns whether clients may be admitted. The placeholders must precede them, because the end of a
+     * write makes mfsmaster run the job for that chunk (chunks.c, chunk_unlock; 4.59.2).
      */
-    void pollNow() {
+    boolean prepareForClients() {
         Workers.runOptional(this::poll);
+        return admitsClients;
+    }
+
+    /** Returns a failure while placeholders are missing although mfsmaster replies. Does not block. */
+    Optional<ProtectionWatch.Failure> failure() {
+        return lacksPlaceholders
+                ? Optional.of(new ProtectionWatch.Failure(
+                        "the agent could not register the placeholder chunkservers", !admitsClients))
+                : Optional.empty();
     }
 
     /** Records that nothing else delays the chunk jobs, and polls at once. */
@@ -141,8 +143,11 @@ final class ChunkMonitor implements LeaderTask {
             report = Optional.empty();
             return;
         }
-        // Also without placeholders, because a site without repairs would be worse off than with plain MooseFS.
-        if (registered) {
+        lacksPlaceholders = !placeholders.isComplete();
+        if (!lacksPlaceholders) {
+            admitsClients = true;
+        }
+        if (registered && !lacksPlaceholders) {
             jobs.ensureStarted().ifPresent(found::add);
         }
         found.stream()
@@ -185,16 +190,6 @@ final class ChunkMonitor implements LeaderTask {
                 found.removeIf(problem -> problem.id() == ProblemId.CHUNKSERVERS_DISCONNECTED);
             }
             unverified.problem(chunks.missingChunks()).ifPresent(found::add);
-        }
-    }
-
-    private void readFirewallRefusals() {
-        long now = BootClock.nanos();
-        try {
-            firewall.refusedChunkservers().forEach(source -> moving.onRefused(source, now));
-        } catch (IOException e) {
-            // A missing table is restored elsewhere, and must not delay the chunk jobs.
-            LOG.log(Level.DEBUG, () -> "could not read the refused chunkservers from the firewall: " + e.getMessage());
         }
     }
 

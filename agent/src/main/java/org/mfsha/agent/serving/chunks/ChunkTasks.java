@@ -8,12 +8,14 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.mfsha.agent.cluster.ClusterState;
 import org.mfsha.agent.cluster.DeletionProtocol;
+import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.copies.Admission;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.connections.HostNames;
+import org.mfsha.agent.serving.health.ProtectionWatch;
 import org.mfsha.agent.serving.proxy.Pacing;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.tasks.LeaderContext;
@@ -42,6 +44,7 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
     private final MovingChunkservers moving;
     private final DeletionProtocol deletions;
     private final Admission admission;
+    private final StepDown stepDown;
 
     private ChunkTasks(
             Placeholders placeholders,
@@ -50,7 +53,8 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
             UnverifiedChunks unverified,
             MovingChunkservers moving,
             DeletionProtocol deletions,
-            Admission admission) {
+            Admission admission,
+            StepDown stepDown) {
         this.placeholders = placeholders;
         this.monitor = monitor;
         this.verifier = verifier;
@@ -58,6 +62,7 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
         this.moving = moving;
         this.deletions = deletions;
         this.admission = admission;
+        this.stepDown = stepDown;
     }
 
     /** Creates the tasks without starting them. The latch is released when this node stops serving. */
@@ -88,7 +93,6 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
                 settings.virtualIpAddresses(), settings.cluster().self().name(), hostNames::of);
         var monitor = new ChunkMonitor(
                 endpoint,
-                virtualIp.firewall(),
                 context.chunkservers(),
                 placeholders,
                 unverified,
@@ -102,7 +106,15 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
                 context.copies(),
                 new AdmittingMaster(promoted.master().interposer(), endpoint, virtualIp.connections()),
                 closed);
-        return new ChunkTasks(placeholders, monitor, verifier, unverified, moving, context.deletions(), admission);
+        return new ChunkTasks(
+                placeholders,
+                monitor,
+                verifier,
+                unverified,
+                moving,
+                context.deletions(),
+                admission,
+                context.stepDown());
     }
 
     private record AdmittingMaster(Interposer interposer, MasterEndpoint endpoint, MasterConnections connections)
@@ -143,7 +155,15 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
                 new Entry("deferred-messages", Kind.OPTIONAL, deferrals),
                 new Entry("poll-deletions", Kind.OPTIONAL, verifier),
                 new Entry("chunk-monitor", Kind.VIRTUAL, monitor),
-                new Entry("unverified-chunks", Kind.VIRTUAL, unverified));
+                new Entry("unverified-chunks", Kind.VIRTUAL, unverified),
+                new Entry("chunk-protections", Kind.VIRTUAL, ProtectionWatch.of(this::failure, stepDown)));
+    }
+
+    private Optional<ProtectionWatch.Failure> failure() {
+        return monitor.failure()
+                .or(() -> deletions.isStalled(BootClock.nanos())
+                        ? Optional.of(new ProtectionWatch.Failure("no quorum records the deletions of chunks", false))
+                        : Optional.empty());
     }
 
     /** Returns the latest description of the file system, with the given mounts. Does not block. */
@@ -159,8 +179,8 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
     }
 
     @Override
-    public void beforeClients() {
-        monitor.pollNow();
+    public boolean prepareForClients() {
+        return monitor.prepareForClients();
     }
 
     @Override

@@ -15,7 +15,7 @@ import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 
 /**
- * Reports the chunkservers that try to register with a virtual IP. The interposer or the firewall refuses them. Uses no
+ * Reports the chunkservers that try to register with a virtual IP. The interposer refuses them. Uses no
  * clock. Thread-safe.
  */
 final class MovingChunkservers {

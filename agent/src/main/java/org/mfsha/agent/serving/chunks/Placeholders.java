@@ -37,6 +37,9 @@ final class Placeholders implements AutoCloseable {
     @GuardedBy("this")
     private boolean closed;
 
+    @GuardedBy("this")
+    private boolean isComplete;
+
     /**
      * @param chunkserverPort the address at which mfsmaster accepts chunkservers
      * @param authCode supplies mfsmaster's current AUTH_CODE
@@ -90,8 +93,14 @@ final class Placeholders implements AutoCloseable {
         }
     }
 
+    /** Returns whether the latest {@link #update} has registered all required placeholders. */
+    synchronized boolean isComplete() {
+        return isComplete;
+    }
+
     @GuardedBy("this")
     private void resize(int wanted, MooseVersion version) throws IOException {
+        isComplete = false;
         for (int number = 1; number <= wanted; number++) {
             if (!connected.containsKey(number)) {
                 connected.put(
@@ -99,6 +108,7 @@ final class Placeholders implements AutoCloseable {
                         PlaceholderChunkserver.register(chunkserverPort, number, version, authCode.get(), timeout));
             }
         }
+        isComplete = true;
         while (!connected.tailMap(wanted + 1).isEmpty()) {
             connected.pollLastEntry().getValue().disconnect();
         }

@@ -15,7 +15,6 @@ import org.mfsha.moosefs.files.ChangelogFollower;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
-import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Opens the gate of a standby that {@link StandbyPromotion} has prepared, and waits until mfsmaster is listening. This
@@ -35,7 +34,6 @@ public final class GateOpening {
     private final Duration startTimeout;
     private final ChangelogFile leaderLog;
     private final TakeoverEntries.Plan plan;
-    private final boolean proxied;
     private final PhaseTimer phases;
 
     /** The result of opening the gate. */
@@ -66,7 +64,6 @@ public final class GateOpening {
             Duration startTimeout,
             ChangelogFile leaderLog,
             TakeoverEntries.Plan plan,
-            boolean proxied,
             PhaseTimer phases) {
         this.standby = standby;
         this.virtualIp = virtualIp;
@@ -74,7 +71,6 @@ public final class GateOpening {
         this.startTimeout = startTimeout;
         this.leaderLog = leaderLog;
         this.plan = plan;
-        this.proxied = proxied;
         this.phases = phases;
     }
 
@@ -104,10 +100,6 @@ public final class GateOpening {
         phases.endPhase("open-gate-to-listening");
 
         unblockClients();
-        if (!proxied) {
-            // Nothing else keeps an early request for a locked chunk from crashing mfsmaster.
-            Thread.sleep(MasterProbe.initialize(virtualIp.endpoint().clientEndpoint()));
-        }
         virtualIp.announcements().announce();
         phases.endPhase("announce");
         return new Irrevocable(leaderLog, plan.inherited(), plan.idsAreSafe(), plan.mounts());

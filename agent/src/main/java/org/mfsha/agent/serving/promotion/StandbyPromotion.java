@@ -62,13 +62,11 @@ public final class StandbyPromotion {
      * @param lineage the lineage, whose last epoch is the one to serve in
      * @param lease supplies the current lease expiry, and is notified when the guard has received it
      * @param leaderLogFile the file in which to start the leader log
-     * @param proxied whether the recovery proxy receives the clients' connections
      * @param phases records the duration of each step
      * @return the remaining step, which the caller must run
      * @throws IOException if a step failed. No client was served, and the caller must undo the epoch
      */
-    public GateOpening prepare(
-            Standby standby, Lineage lineage, Lease lease, Path leaderLogFile, boolean proxied, PhaseTimer phases)
+    public GateOpening prepare(Standby standby, Lineage lineage, Lease lease, Path leaderLogFile, PhaseTimer phases)
             throws IOException, InterruptedException {
         EpochRecord epoch = lineage.last().orElseThrow();
         // The epoch may have been bumped before the node could serve. The record of a bumped epoch has no first version
@@ -110,8 +108,7 @@ public final class StandbyPromotion {
         standby.master().awaitVirtualIp(Timeouts.longerInTests(startTimeout));
         phases.endPhase("add-virtual-ip");
 
-        TakeoverEntries.Plan plan =
-                standby.appendTakeoverEntries(System.currentTimeMillis() / MILLIS_PER_SECOND, lost, proxied);
+        TakeoverEntries.Plan plan = standby.appendTakeoverEntries(System.currentTimeMillis() / MILLIS_PER_SECOND, lost);
         if (revocable) {
             marker.openGate(replicaDir, epoch.epoch(), standby.changelog().sizeBytes());
         }
@@ -120,6 +117,6 @@ public final class StandbyPromotion {
         ChangelogFile leaderLog = ChangelogFile.open(leaderLogFile, standby.nextVersion());
         phases.endPhase("append-takeover-entries");
 
-        return new GateOpening(standby, virtualIp, lease, startTimeout, leaderLog, plan, proxied, phases);
+        return new GateOpening(standby, virtualIp, lease, startTimeout, leaderLog, plan, phases);
     }
 }

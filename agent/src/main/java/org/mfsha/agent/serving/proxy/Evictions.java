@@ -3,8 +3,10 @@ package org.mfsha.agent.serving.proxy;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -62,5 +64,21 @@ final class Evictions {
             chosen.add(all.removeLargest());
         }
         return chosen;
+    }
+
+    /**
+     * Returns the connection to close if there is one too many. That is the newest, unless a host with more connections
+     * than the newest one's has over an eighth of all. It is then that host's newest.
+     *
+     * @param open the connections, oldest first
+     */
+    static <H extends Holder> H surplus(List<H> open) {
+        Map<InetAddress, Long> counts =
+                open.stream().collect(Collectors.groupingBy(Holder::host, Collectors.counting()));
+        long most = Collections.max(counts.values());
+        return open.reversed().stream()
+                .filter(each -> most <= open.size() / 8 || counts.getOrDefault(each.host(), 0L) == most)
+                .findFirst()
+                .orElseThrow();
     }
 }

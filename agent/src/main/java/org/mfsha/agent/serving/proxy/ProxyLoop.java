@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.PrimitiveIterator;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -52,13 +53,17 @@ final class ProxyLoop {
     private static final long SURVEY_INTERVAL = Duration.ofMillis(250).toNanos();
     private static final long REPORT_INTERVAL = Duration.ofSeconds(10).toNanos();
     private static final int MAX_REPORTED = 5;
+    private static final long NO_SESSION = 0;
     private static final int BUFFER_BYTES = 16 * 1024;
 
     /** The time between two ticks while no socket is lent after the handover. */
     private static final Duration IDLE_TICK = Duration.ofSeconds(1);
 
-    /** If this thread does not run for so long, the interposer serves new clients directly. */
-    static final Duration FREEZE_TIMEOUT = Duration.ofSeconds(5);
+    /** If this thread does not run for so long, it counts as stalled. */
+    private static final Duration STALL_TIMEOUT = Duration.ofSeconds(5);
+
+    /** Limits the work for {@link #presumeAppends}. The policy tracks no more files. */
+    private static final int MAX_PRESUMED_APPENDS = 65_536;
 
     /** The memory limit for all connections together. Running out of heap would terminate the agent. */
     static final long MAX_RETAINED_BYTES = 48L << 20;
@@ -72,7 +77,7 @@ final class ProxyLoop {
     /** The file descriptors that are left for the rest of the agent. */
     private static final int SPARE_DESCRIPTORS = 1_024;
 
-    /** The number of sockets beyond the capacity that the proxy holds only to give them back. */
+    /** The number of sockets beyond the capacity that the proxy holds only to close them or give them back. */
     private static final int MAX_EXCESS = 16;
 
     /** Bounds one round of messages from the interposer. The channel holds fewer. */
@@ -92,8 +97,11 @@ final class ProxyLoop {
         /** Returns whether mfsmaster cannot accept all new connections. */
         boolean isOverloaded();
 
-        /** Lets clients notice that their connections close now, so that they reconnect at once. */
-        void revealCloses();
+        /** Returns the files that a session had open at the takeover. */
+        PrimitiveIterator.OfLong openFilesOf(long session);
+
+        /** Replaces mfsmaster, because the proxy has failed and is about to close its connections. */
+        void onFailure(Exception cause);
 
         /** Returns this process's limit of open files (proc_pid_limits(5)). Java raises it to the hard limit. */
         default int maxDescriptors() throws IOException {
@@ -123,13 +131,14 @@ final class ProxyLoop {
     private volatile ProxyReport report;
     private volatile AbsentMounts absentMounts;
     private volatile Optional<String> waitingFor = Optional.empty();
-    private volatile Optional<String> bypass = Optional.empty();
+    private volatile Optional<String> disruption = Optional.empty();
+    private volatile OptionalLong ranAt = OptionalLong.empty();
+    private volatile boolean lacksDescriptors;
     private volatile boolean stopped;
     private volatile boolean suspended;
     private volatile Supplier<Optional<Long>> repliesHeldSince = Optional::empty;
 
     private OptionalLong suspendedAt = OptionalLong.empty();
-    private OptionalLong lacksDescriptorsSince = OptionalLong.empty();
     private OptionalLong returningSince = OptionalLong.empty();
     private boolean hasLostReports;
     private boolean hasFailed;
@@ -174,7 +183,7 @@ final class ProxyLoop {
 
     /**
      * Runs until {@link #stop} is called or mfsmaster has exited, and closes the connections that are still lent. If it
-     * fails, their clients reconnect, and mfsmaster serves them directly.
+     * fails, new clients keep waiting, and it calls {@link Host#onFailure}.
      */
     void run() throws IOException {
         try (loans;
@@ -182,15 +191,19 @@ final class ProxyLoop {
             try {
                 relay();
             } catch (IOException | RuntimeException e) {
-                interposer.stopLending();
-                absentMounts = AbsentMounts.NONE; // They can now return unnoticed.
-                host.revealCloses();
-                throw e;
+                host.onFailure(e);
             } finally {
+                ranAt = OptionalLong.empty();
                 connections.values().forEach(ProxyConnection::closeSockets);
                 report = report.stopped();
             }
         }
+    }
+
+    /** Records that the clients have waited from the given time until now. Call it just before {@link #run}. */
+    void delayedSince(long since) {
+        long now = BootClock.nanos();
+        policy.suspended(Duration.ofNanos(now - since), now);
     }
 
     /** Makes {@link #run} return. An idle loop takes up to a second, but relays nothing meanwhile. */
@@ -228,9 +241,19 @@ final class ProxyLoop {
         return waitingFor;
     }
 
-    /** Returns why a client first lost the proxy's protections, although it needed them. */
-    Optional<String> bypass() {
-        return bypass;
+    /** Returns why the proxy has first closed a connection through no fault of its client. */
+    Optional<String> disruption() {
+        return disruption;
+    }
+
+    /** Returns why new clients cannot be admitted at the moment. */
+    Optional<String> obstacle(long now) {
+        if (lacksDescriptors) {
+            return Optional.of("the recovery proxy has no free descriptor: " + descriptorAdvice());
+        }
+        return ranAt.stream().anyMatch(time -> now - time >= STALL_TIMEOUT.toNanos())
+                ? Optional.of("the recovery proxy has stalled")
+                : Optional.empty();
     }
 
     /** Waits until mfsmaster has the sockets of all clients but the late mounts, and returns whether it has. */
@@ -250,8 +273,12 @@ final class ProxyLoop {
 
     private void relay() throws IOException {
         long tickedAt = BootClock.nanos() - IDLE_TICK.toNanos();
-        while (true) {
-            poller.watch(loans.descriptor(), this::receiveEvents, hasRoom() && lacksDescriptorsSince.isEmpty(), false);
+        if (!stopped) {
+            updateLending();
+        }
+        while (!stopped) {
+            ranAt = OptionalLong.of(BootClock.nanos());
+            poller.watch(loans.descriptor(), this::receiveEvents, hasRoom() && !lacksDescriptors, false);
             Duration timeout = isIdle() ? IDLE_TICK : RecoveryPolicy.TICK;
             List<Runnable> ready = poller.await(turns.isEmpty() ? timeout : Duration.ZERO);
             if (stopped) {
@@ -324,6 +351,24 @@ final class ProxyLoop {
     private void receiveAppends() {
         if (policy.isHandingOver()) {
             receiveEvents();
+            presumeAppends();
+        }
+    }
+
+    /** If a report of the interposer is lost, any file of a late mount may have been appended to. */
+    private void presumeAppends() {
+        if (!hasLostReports && interposer.hasLostReports()) {
+            hasLostReports = true;
+            LOG.log(
+                    Level.WARNING,
+                    "the recovery proxy has missed reports of appends, so the older writes of all absent mounts fail");
+            long now = BootClock.nanos();
+            int left = MAX_PRESUMED_APPENDS;
+            for (long session : policy.sessionsWithUnknownReservations(now)) {
+                for (PrimitiveIterator.OfLong files = host.openFilesOf(session); files.hasNext() && left > 0; left--) {
+                    policy.appended(NO_SESSION, files.nextLong(), now);
+                }
+            }
         }
     }
 
@@ -331,7 +376,7 @@ final class ProxyLoop {
         try {
             for (int count = 0; count < MAX_EVENTS && hasRoom(); count++) {
                 Optional<LoanEvent> event = loans.receive();
-                lacksDescriptorsSince = OptionalLong.empty();
+                lacksDescriptors = false;
                 if (event.isEmpty()) {
                     return;
                 }
@@ -340,8 +385,7 @@ final class ProxyLoop {
         } catch (IOException e) {
             switch (e instanceof LinuxException failure ? failure.errno() : 0) {
                 case Errno.EPIPE -> stopped = true; // The guard reports mfsmaster's exit.
-                case Errno.EMFILE ->
-                    lacksDescriptorsSince = OptionalLong.of(lacksDescriptorsSince.orElse(BootClock.nanos()));
+                case Errno.EMFILE -> lacksDescriptors = true;
                 default -> throw new UncheckedIOException("could not receive a socket: " + e.getMessage(), e);
             }
         }
@@ -353,8 +397,6 @@ final class ProxyLoop {
             case LoanEvent.Declined(long id) ->
                 Optional.ofNullable(connections.get(id)).ifPresent(connection -> connection.declined(now));
             case LoanEvent.Appended(long session, long inode) -> policy.appended(session, inode, now);
-            case LoanEvent.Bypassed(long session) ->
-                bypassed(session, "the agent was frozen, mfsmaster had no free descriptor, or it is an unusual client");
         }
     }
 
@@ -365,41 +407,46 @@ final class ProxyLoop {
             throw new IOException("mfsmaster has lent two sockets with the ID " + loan.id());
         }
         unflushed.add(connection);
-        if (connections.size() > capacity()) {
-            bypassed(loan.session(), descriptorAdvice());
-            connection.handOver();
-        } else {
+        if (connections.size() <= capacity()) {
             connection.admit();
+        } else if (policy.needsLoan(loan.session())) {
+            connection.admit();
+            limitConnections();
+        } else {
+            connection.handOver();
+        }
+    }
+
+    /** Closes a connection if there are too many. Its mount keeps reconnecting until the proxy has room. */
+    private void limitConnections() {
+        List<ProxyConnection> kept = connections.values().stream()
+                .filter(each -> !each.isClosed() && !each.isReturning())
+                .toList();
+        if (kept.size() > capacity()) {
+            ProxyConnection surplus = Evictions.surplus(kept);
+            surplus.evict(descriptorAdvice());
+            recordDisruption("the connection of " + surplus + " was closed, because " + descriptorAdvice());
         }
     }
 
     /**
-     * Handles a connection that an unexpected exception has closed. Its client will resend the same request, so the
-     * policy stops keeping that session after the handover.
+     * Handles a connection that an unexpected exception has closed. Its client reconnects and tries again. That
+     * affects no other client, and is no reason for a switchover, because a client may be able to cause it.
      */
     private void failed(ProxyConnection connection, RuntimeException e) {
         // A client may be able to repeat the failure at will.
         LOG.log(hasFailed ? Level.DEBUG : Level.ERROR, "the recovery proxy failed for " + connection, e);
         hasFailed = true;
-        reportBypass("the connection of " + connection + " was closed after an internal error ("
+        recordDisruption("the connection of " + connection + " was closed after an internal error ("
                 + e.getClass().getSimpleName() + ")");
-        policy.bypassed(connection.session());
     }
 
     private String descriptorAdvice() {
         return "the agent may open only " + maxDescriptors + " files. Raise that limit (LimitNOFILE) to at least 65536";
     }
 
-    private void bypassed(long session, String cause) {
-        if (policy.needsLoan(session)) {
-            reportBypass("session " + session + " was served directly, because " + cause);
-        }
-        policy.bypassed(session);
-    }
-
-    private void reportBypass(String description) {
-        LOG.log(bypass.isEmpty() ? Level.WARNING : Level.DEBUG, "recovery proxy: {0}", description);
-        bypass = bypass.or(() -> Optional.of(description));
+    private void recordDisruption(String description) {
+        disruption = disruption.or(() -> Optional.of(description));
     }
 
     /**
@@ -423,7 +470,7 @@ final class ProxyLoop {
         }
     }
 
-    private void tick(long now) throws IOException {
+    private void tick(long now) {
         connections.values().forEach(connection -> connection.tick(now));
         while (!endedMounts.isEmpty()) {
             policy.mountEnded(endedMounts.remove(), now);
@@ -439,18 +486,23 @@ final class ProxyLoop {
             advance(now);
         }
         publish(suspendedAt.orElse(now));
-        // Only the next tick hands clients over, so the interposer reports every append that the policy does not see.
-        if (policy.needsLoans()) {
-            interposer.keepLending(
-                    now + FREEZE_TIMEOUT.toNanos(),
-                    !report.unknownReservations().isEmpty());
-        } else {
-            interposer.stopLending();
-        }
+        updateLending();
         if (policy.isHandedOver()) {
             awaitReturns(now);
         }
-        checkChannel(now);
+        presumeAppends();
+        if (lacksDescriptors) {
+            receiveEvents();
+        }
+    }
+
+    /** Only the next tick hands clients over, so the interposer reports every append that the policy does not see. */
+    private void updateLending() {
+        if (policy.needsLoans()) {
+            interposer.lend(!report.unknownReservations().isEmpty());
+        } else {
+            interposer.stopLending();
+        }
     }
 
     /** Ends the handover when the sockets are back. A client can keep its own by never completing a message. */
@@ -492,20 +544,6 @@ final class ProxyLoop {
                     String.join(
                             "; ", policy.pendingWork(now).limit(MAX_REPORTED).toList()),
                     pending > MAX_REPORTED ? "; and " + (pending - MAX_REPORTED) + " more" : "");
-        }
-    }
-
-    private void checkChannel(long now) throws IOException {
-        if (!hasLostReports && interposer.hasLostReports()) {
-            hasLostReports = true;
-            policy.bypassedByUnknown();
-            reportBypass("the agent has missed reports of mfsmaster, so absent mounts are served directly");
-        }
-        if (lacksDescriptorsSince.isPresent()) {
-            if (now - lacksDescriptorsSince.getAsLong() >= FREEZE_TIMEOUT.toNanos()) {
-                throw new IOException(descriptorAdvice());
-            }
-            receiveEvents();
         }
     }
 

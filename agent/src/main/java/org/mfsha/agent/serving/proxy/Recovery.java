@@ -13,22 +13,23 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.PrimitiveIterator;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongFunction;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
+import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.messages.ClientConnection;
+import org.mfsha.agent.serving.health.ProtectionWatch;
 import org.mfsha.agent.serving.vip.MasterConnections;
 import org.mfsha.agent.serving.vip.MasterEndpoint;
-import org.mfsha.agent.serving.vip.MasterFirewall;
 import org.mfsha.agent.status.AppendOutcome;
 import org.mfsha.agent.status.PeerCounts;
 import org.mfsha.agent.status.Problem;
@@ -47,6 +48,7 @@ import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.appends.AppendRisks;
 import org.mfsha.moosefs.recovery.registration.Registration;
 import org.mfsha.moosefs.recovery.resends.ResendReport;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.wire.MasterProbe;
 
@@ -55,12 +57,13 @@ import org.mfsha.moosefs.wire.MasterProbe;
  * recovery is complete, only the proxy's thread is left, for the mounts that return later.
  *
  * <p>Call {@link #prepare} before the node acquires the virtual IP, {@link #start} when mfsmaster is listening, and
- * {@link #close} when the node stops serving. A failure of the proxy never fails the takeover; it is reported by
- * {@link #proxyProblem}. Thread-safe.
+ * {@link #close} when the node stops serving. No client is served without the proxy. If that fails as a whole,
+ * mfsmaster is killed, so that another takeover follows. Thread-safe.
  */
 public final class Recovery implements AutoCloseable {
     private static final Logger LOG = System.getLogger(Recovery.class.getName());
     private static final int MAX_LOGGED_SESSIONS = 100;
+    private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
     /**
      * The outage duration that is assumed if the real one is unknown. It is long enough for clients to have reached
@@ -119,8 +122,8 @@ public final class Recovery implements AutoCloseable {
 
     /** The leader's control of mfsmaster's chunk jobs, which depends on the progress of the recovery. */
     public interface ChunkJobs {
-        /** Registers the placeholder chunkservers. The proxy relays nothing until this has returned. */
-        void beforeClients();
+        /** Tries to register the placeholder chunkservers. No client is served until this has returned true. */
+        boolean prepareForClients();
 
         /** Returns what still delays the chunk jobs, if anything. Called only when registration has finished. */
         Optional<String> blockerAfterRegistration();
@@ -141,8 +144,8 @@ public final class Recovery implements AutoCloseable {
 
     private final MasterEndpoint endpoint;
     private final MasterConnections connections;
-    private final MasterFirewall firewall;
-    private final Interposer interposer;
+    private final GuardedMaster master;
+    private final LoanChannel loans;
     private final Duration writeTimeout;
     private final Duration replicationTimeout;
     private final Pacing pacing;
@@ -151,7 +154,6 @@ public final class Recovery implements AutoCloseable {
     private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile FormerPeers formerPeers;
-    private volatile Optional<LoanChannel> loans = Optional.empty();
     private volatile Optional<Running> running = Optional.empty();
     private volatile Optional<String> proxyFailure = Optional.empty();
     private volatile Optional<Duration> duration = Optional.empty();
@@ -162,16 +164,16 @@ public final class Recovery implements AutoCloseable {
     private Recovery(
             MasterEndpoint endpoint,
             MasterConnections connections,
-            MasterFirewall firewall,
-            Interposer interposer,
+            GuardedMaster master,
+            LoanChannel loans,
             FormerPeers formerPeers,
             KnownChunkservers chunkservers,
             Pacing pacing,
             Config config) {
         this.endpoint = endpoint;
         this.connections = connections;
-        this.firewall = firewall;
-        this.interposer = interposer;
+        this.master = master;
+        this.loans = loans;
         this.formerPeers = formerPeers;
         this.chunkservers = chunkservers;
         this.pacing = pacing;
@@ -181,26 +183,28 @@ public final class Recovery implements AutoCloseable {
                 BootClock.nanos() - formerPeers.outage().orElse(UNKNOWN_OUTAGE).toNanos();
     }
 
-    /** Makes the interposer lend the sockets of the clients. Their requests wait until {@link #start}. */
+    /**
+     * Makes the clients of a standby's mfsmaster wait for the proxy, which {@link #start} starts.
+     *
+     * @throws IOException if the interposer cannot lend their sockets
+     */
     public static Recovery prepare(
             MasterEndpoint endpoint,
             MasterConnections connections,
-            MasterFirewall firewall,
             FormerPeers formerPeers,
             KnownChunkservers chunkservers,
-            Interposer interposer,
-            Config config) {
+            GuardedMaster master,
+            Config config)
+            throws IOException {
+        Interposer interposer = master.interposer();
+        LoanChannel loans = interposer.openLoans();
         var pacing = new Pacing(
                 interposer::startRegistrationTurn, formerPeers.chunkservers().size());
-        var recovery =
-                new Recovery(endpoint, connections, firewall, interposer, formerPeers, chunkservers, pacing, config);
-        recovery.loans = recovery.startLending();
-        if (recovery.isProxying()
-                && formerPeers.awaitedChunkservers().size()
-                        < formerPeers.chunkservers().size()) {
+        if (formerPeers.awaitedChunkservers().size()
+                < formerPeers.chunkservers().size()) {
             interposer.backdateStart(STARTUP_PERIOD);
         }
-        return recovery;
+        return new Recovery(endpoint, connections, master, loans, formerPeers, chunkservers, pacing, config);
     }
 
     /** Loads and links the code that {@link #prepare} needs, so that this does not delay a takeover. */
@@ -210,20 +214,6 @@ public final class Recovery implements AutoCloseable {
         } catch (IOException e) {
             LOG.log(Level.WARNING, "the recovery proxy will not work on this host: {0}", e.getMessage());
         }
-    }
-
-    private Optional<LoanChannel> startLending() {
-        try {
-            return Optional.of(interposer.startLending());
-        } catch (IOException e) {
-            proxyFailed(e);
-            return Optional.empty();
-        }
-    }
-
-    /** Returns whether the proxy gets the sockets of the clients. */
-    public boolean isProxying() {
-        return loans.isPresent();
     }
 
     /** Returns the peers of the previous leader. */
@@ -249,10 +239,10 @@ public final class Recovery implements AutoCloseable {
         appendsPreserved = previous.appendsPreserved();
         var policy = new RecoveryPolicy(previous, now);
         var monitor = new RegistrationMonitor(endpoint, expectation(), jobs, chunkservers, closed);
-        Optional<ProxyLoop> loop = loans.flatMap(channel -> createLoop(channel, policy, monitor));
+        Optional<ProxyLoop> loop = createLoop(policy, new LocalHost(monitor, previous.inherited()));
         var current = new Running(now, monitor, loop);
         running = Optional.of(current);
-        Workers.start("recovery-proxy", () -> runProxy(jobs, loop));
+        Workers.start("recovery-proxy", () -> runProxy(jobs, current));
         Workers.start("recovery", () -> runUntilComplete(current));
     }
 
@@ -278,20 +268,24 @@ public final class Recovery implements AutoCloseable {
         running.ifPresent(current -> current.monitor().expect(expectation()));
     }
 
-    private Optional<ProxyLoop> createLoop(LoanChannel channel, RecoveryPolicy policy, RegistrationMonitor monitor) {
+    private Optional<ProxyLoop> createLoop(RecoveryPolicy policy, ProxyLoop.Host host) {
         try {
-            var host = new LocalHost(connections, firewall, monitor);
-            return Optional.of(new ProxyLoop(interposer, channel, policy, pacing, host, formerAddresses()));
+            return Optional.of(new ProxyLoop(master.interposer(), loans, policy, pacing, host, formerAddresses()));
         } catch (IOException e) {
-            proxyFailed(e);
-            firewall.revealClientCloses();
-            closeLoans();
+            host.onFailure(e);
             return Optional.empty();
         }
     }
 
-    private record LocalHost(MasterConnections connections, MasterFirewall firewall, RegistrationMonitor monitor)
-            implements ProxyLoop.Host {
+    private final class LocalHost implements ProxyLoop.Host {
+        private final RegistrationMonitor monitor;
+        private final InheritedState inherited;
+
+        LocalHost(RegistrationMonitor monitor, InheritedState inherited) {
+            this.monitor = monitor;
+            this.inherited = inherited;
+        }
+
         @Override
         public Registration.Progress registration() {
             return monitor.progress();
@@ -308,8 +302,17 @@ public final class Recovery implements AutoCloseable {
         }
 
         @Override
-        public void revealCloses() {
-            firewall.revealClientCloses();
+        public PrimitiveIterator.OfLong openFilesOf(long session) {
+            return inherited.openFilesOf(session);
+        }
+
+        /** A switchover would not do, because it assumes that the clients have received all replies. */
+        @Override
+        public void onFailure(Exception cause) {
+            LOG.log(Level.ERROR, "the recovery proxy failed; killing mfsmaster, so that a takeover follows", cause);
+            proxyFailure =
+                    Optional.of(Failures.message(cause).lines().findFirst().orElse(cause.toString()));
+            master.kill();
         }
     }
 
@@ -325,20 +328,28 @@ public final class Recovery implements AutoCloseable {
                         .toList();
     }
 
-    private void runProxy(ChunkJobs jobs, Optional<ProxyLoop> loop) throws InterruptedException {
-        jobs.beforeClients();
-        if (loop.isPresent()) {
-            Duration unsafe = MasterProbe.initialize(endpoint.clientEndpoint());
-            var _ = closed.await(unsafe.toNanos(), TimeUnit.NANOSECONDS);
-            try {
-                loop.get().run();
-            } catch (IOException | RuntimeException e) {
-                proxyFailed(e);
-            }
+    private void runProxy(ChunkJobs jobs, Running current) throws InterruptedException {
+        boolean isDelayed = false;
+        while (!jobs.prepareForClients() && !closed.await(RETRY_INTERVAL.toNanos(), TimeUnit.NANOSECONDS)) {
+            isDelayed = true;
+        }
+        if (current.loop().isEmpty()) {
+            return;
+        }
+        ProxyLoop loop = current.loop().get();
+        Duration unsafe = MasterProbe.initialize(endpoint.clientEndpoint());
+        if (closed.await(unsafe.toNanos(), TimeUnit.NANOSECONDS)) {
+            loop.stop(); // It then admits no client, and only closes its channel.
+        } else if (isDelayed) {
+            loop.delayedSince(current.startedAt());
+        }
+        try {
+            loop.run();
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not close the channel of the recovery proxy: {0}", e.getMessage());
         }
     }
 
-    /** Without the proxy, the recovery still lasts until registration has finished. */
     private void runUntilComplete(Running current) throws InterruptedException {
         current.monitor().run(pacing);
         while (closed.getCount() > 0
@@ -347,7 +358,7 @@ public final class Recovery implements AutoCloseable {
             // The policy bounds this wait.
         }
         reportAppendRisks();
-        if (closed.getCount() > 0) {
+        if (closed.getCount() > 0 && proxyFailure.isEmpty()) {
             duration = Optional.of(Duration.ofNanos(BootClock.nanos() - current.startedAt()));
             RecoveryStatus result = status();
             LOG.log(
@@ -414,35 +425,30 @@ public final class Recovery implements AutoCloseable {
      * Returns the sessions that may still hold append reservations which this mfsmaster does not know. A successor must
      * wait for them even after a switchover.
      */
-    public Set<Long> sessionsWithUnknownReservations(Predicate<Long> isConnected) {
+    public Set<Long> sessionsWithUnknownReservations() {
         Phase phase = status().phase();
         if (phase != Phase.HANDOVER && phase != Phase.COMPLETE) {
             return notCarriedOver;
         }
-        Set<Long> unknown = new HashSet<>(proxyFailure.isEmpty() ? report().unknownReservations() : Set.of());
-        if (failure().isPresent()) { // The proxy may have stopped following the absent mounts.
-            notCarriedOver.stream().filter(isConnected.negate()).forEach(unknown::add);
-        }
-        return unknown;
+        return report().unknownReservations();
     }
 
-    private void proxyFailed(Exception e) {
-        LOG.log(Level.ERROR, "the recovery proxy failed; mfsmaster serves all clients directly", e);
-        proxyFailure = Optional.of(Failures.message(e).lines().findFirst().orElse(e.toString()));
-    }
-
-    /** Returns why some or all clients were served without the proxy. */
+    /** Returns why the proxy has ended, or has closed the connection of a client. */
     private Optional<String> failure() {
-        return proxyFailure.or(() -> running.flatMap(Running::loop).flatMap(ProxyLoop::bypass));
+        return proxyFailure.or(() -> running.flatMap(Running::loop).flatMap(ProxyLoop::disruption));
     }
 
-    /** Ends the lending if no loop owns the channel. */
+    /** Returns why the proxy cannot admit clients at the moment. It keeps trying. */
+    public Optional<ProtectionWatch.Failure> obstacle() {
+        return running.flatMap(Running::loop)
+                .flatMap(loop -> loop.obstacle(BootClock.nanos()))
+                .map(reason -> new ProtectionWatch.Failure(reason, true));
+    }
+
+    /** Closes the channel if no loop owns it. Clients keep waiting. */
     private void closeLoans() {
-        interposer.stopLending();
         try {
-            if (loans.isPresent()) {
-                loans.get().close();
-            }
+            loans.close();
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not close the channel of the recovery proxy: {0}", e.getMessage());
         }
@@ -500,9 +506,9 @@ public final class Recovery implements AutoCloseable {
     public Optional<Problem> proxyProblem() {
         return failure()
                 .map(reason -> ProblemId.RECOVERY_PROXY_FAILED.local(
-                        "the recovery proxy failed, so appends may have been overwritten",
+                        "the recovery proxy failed for a client, which had to reconnect",
                         reason,
-                        "run `mfsha doctor` on the leader, and check the files that were being appended to"));
+                        "run `mfsha doctor` on the leader, and check the latest operations of that client"));
     }
 
     /** Returns the error, if any, that hides the progress of the registration. */

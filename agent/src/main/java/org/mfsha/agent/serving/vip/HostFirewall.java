@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.List;
@@ -93,24 +92,6 @@ final class HostFirewall implements MasterFirewall {
     public synchronized void restrictLocalUsers(int uid) throws IOException {
         firewall.restrictLocalUsers(uid);
         firewall.apply(selection.rules());
-    }
-
-    @Override
-    public synchronized void refuseChunkservers(List<Inet4Address> moving) throws IOException {
-        if (firewall.refuseChunkservers(moving)) {
-            try {
-                firewall.apply(selection.rules());
-            } catch (IOException e) { // A kernel that rejects these rules must still get all others.
-                firewall.refuseChunkservers(List.of());
-                applyAgain(e);
-                throw e;
-            }
-        }
-    }
-
-    @Override
-    public synchronized List<Inet4Address> refusedChunkservers() throws IOException {
-        return firewall.refusedChunkservers();
     }
 
     @Override

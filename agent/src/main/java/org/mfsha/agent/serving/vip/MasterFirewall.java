@@ -1,7 +1,6 @@
 package org.mfsha.agent.serving.vip;
 
 import java.io.IOException;
-import java.net.Inet4Address;
 import java.util.List;
 import org.mfsha.agent.config.Subnet;
 import org.mfsha.agent.messages.ClientConnection;
@@ -63,13 +62,4 @@ public interface MasterFirewall {
 
     /** Unblocks the clients after a switchover was cancelled or the new mfsmaster has started to listen. */
     void unblockClients() throws IOException;
-
-    /**
-     * Makes the firewall drop the registration of each chunkserver that has one of these addresses. Does nothing if
-     * they have not changed.
-     */
-    void refuseChunkservers(List<Inet4Address> addresses) throws IOException;
-
-    /** Returns the sources of the registrations that the firewall has dropped recently. Can run the nft program. */
-    List<Inet4Address> refusedChunkservers() throws IOException;
 }

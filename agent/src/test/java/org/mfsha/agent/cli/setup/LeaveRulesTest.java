@@ -20,6 +20,7 @@ import org.mfsha.agent.status.Role;
 import org.mfsha.agent.status.Status;
 import org.mfsha.agent.status.StatusExamples;
 import org.mfsha.core.NodeKind;
+import org.mfsha.core.history.Position;
 
 /** The operator runs {@code mfsha leave} on m1. */
 final class LeaveRulesTest {
@@ -121,6 +122,42 @@ final class LeaveRulesTest {
 
         assertThatThrownBy(() -> MASTER.source(gap)).hasMessageContaining("entry 15 is missing");
         assertThat(FORCED.source(gap).version()).isEqualTo(15);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "interposer-inactive, true, 100, allowed",
+        "dissolved, true, 99, allowed",
+        "interposer-inactive, true, 101, is not the leader",
+        "interposer-inactive, false, 100, is not the leader",
+        "no-replica, true, 100, is not the leader"
+    })
+    void withoutAnyInterposerOnlyTheNewestNodeNeedsNoForce(
+            String reason, boolean reachable, long version, String expected) {
+        Status status = status(
+                "none", blocked("m1", "interposer-inactive", true, 100), blocked("m2", reason, reachable, version));
+
+        assertThat(verdict(MASTER, Optional.of(status), false, false)).contains(expected);
+    }
+
+    private static NodeStatus blocked(String name, String reason, boolean reachable, long version) {
+        return new NodeStatus(
+                name,
+                NodeKind.CANDIDATE.label(),
+                Role.STANDBY,
+                reachable,
+                false,
+                Optional.of(reason),
+                2,
+                Optional.of(new Position(2, version)),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                Optional.of(reason),
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** Otherwise the operator would prefer this node to one that has the whole first epoch. */

@@ -375,7 +375,7 @@ final class StandbyIT {
             Standby standby = loadStandby(host.createReplica(VALID_ENTRY));
             Position before = standby.position();
 
-            standby.appendTakeoverEntries(Instant.now().getEpochSecond(), LostTail.UNACKNOWLEDGED, false);
+            standby.appendTakeoverEntries(Instant.now().getEpochSecond(), LostTail.UNACKNOWLEDGED);
 
             assertThat(standby.nextVersion()).isGreaterThan(before.version());
             assertThat(standby.position()).isEqualTo(before);
@@ -388,8 +388,8 @@ final class StandbyIT {
         host.run(() -> {
             Standby standby = loadStandby(host.createReplica(VALID_ENTRY));
 
-            DiskTrace trace = DiskTrace.of(() ->
-                    standby.appendTakeoverEntries(Instant.now().getEpochSecond(), LostTail.UNACKNOWLEDGED, false));
+            DiskTrace trace = DiskTrace.of(
+                    () -> standby.appendTakeoverEntries(Instant.now().getEpochSecond(), LostTail.UNACKNOWLEDGED));
 
             assertThat(trace.synced()).contains(standby.replica().changelog());
             assertThat(trace.unsynced()).doesNotContain(standby.replica().changelog());

@@ -86,7 +86,7 @@ final class ReplicaFromLeaderIT {
             var virtualIp = VirtualIp.open(List.of(host.virtualIp()), MasterPorts.DEFAULT, new KnownConnections());
             opened.add(virtualIp);
             opened.add(Promotions.complete(new StandbyPromotion(virtualIp, TIMEOUT, LostTail.UNACKNOWLEDGED)
-                    .prepare(standby, FIRST, new LongLease(), host.store().leaderLog(7), false, new PhaseTimer())));
+                    .prepare(standby, FIRST, new LongLease(), host.store().leaderLog(7), new PhaseTimer())));
             virtualIp.announcements().stopAnnouncing();
         });
     }

@@ -102,7 +102,7 @@ final class AdoptionIT {
 
             SyncReplication.prepareTakeover(Mode.OFF, standby.master().interposer());
             open(Promotions.complete(new StandbyPromotion(virtualIp, TIMEOUT, LostTail.NONE)
-                    .prepare(standby, FIRST, new Lease(lease()), host.store().leaderLog(1), false, new PhaseTimer())));
+                    .prepare(standby, FIRST, new Lease(lease()), host.store().leaderLog(1), new PhaseTimer())));
             virtualIp.announcements().stopAnnouncing();
 
             unmanaged.awaitExit(TIMEOUT);

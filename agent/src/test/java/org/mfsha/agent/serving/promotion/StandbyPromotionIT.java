@@ -120,7 +120,6 @@ final class StandbyPromotionIT {
                             AFTER,
                             new FixedLease(lease(60_000)),
                             host.store().leaderLog(8),
-                            false,
                             timer)));
             virtualIp.announcements().stopAnnouncing();
 
@@ -241,9 +240,9 @@ final class StandbyPromotionIT {
                 opened.add(listening(9421));
             });
 
-            assertThatThrownBy(() -> Promotions.complete(new StandbyPromotion(
-                                    openVirtualIp(), TIMEOUT, LostTail.UNACKNOWLEDGED)
-                            .prepare(standby, AFTER, lease, host.store().leaderLog(8), false, new PhaseTimer())))
+            assertThatThrownBy(() ->
+                            Promotions.complete(new StandbyPromotion(openVirtualIp(), TIMEOUT, LostTail.UNACKNOWLEDGED)
+                                    .prepare(standby, AFTER, lease, host.store().leaderLog(8), new PhaseTimer())))
                     .hasMessageContaining("mfsmaster did not start listening");
             assertThat(openFiles()).noneMatch(file -> file.endsWith("leader-log/epoch-000008.mfs"));
         });
@@ -267,7 +266,7 @@ final class StandbyPromotionIT {
             });
 
             Promotions.complete(new StandbyPromotion(openVirtualIp(), TIMEOUT, LostTail.NONE)
-                            .prepare(standby, AFTER, lease, host.store().leaderLog(8), false, new PhaseTimer()))
+                            .prepare(standby, AFTER, lease, host.store().leaderLog(8), new PhaseTimer()))
                     .close();
 
             assertThat(standby.lineage()).isEqualTo(AFTER);
@@ -284,7 +283,6 @@ final class StandbyPromotionIT {
                             AFTER,
                             new FixedLease(lease(60_000)),
                             host.store().leaderLog(8),
-                            false,
                             new PhaseTimer());
             ProcessHandle master = ProcessHandle.of(standby.pid()).orElseThrow();
             try (PinnedProcess pinned = PinnedProcess.of(master.pid()).orElseThrow()) {
@@ -403,7 +401,6 @@ final class StandbyPromotionIT {
                         lineage,
                         new FixedLease(leaseUntilNanos),
                         host.store().leaderLog(lineage.epoch()),
-                        false,
                         timer)));
         // Repeated announcements would be sent from a thread outside the namespace.
         virtualIp.announcements().stopAnnouncing();

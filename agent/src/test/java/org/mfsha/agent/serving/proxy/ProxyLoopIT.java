@@ -1,7 +1,6 @@
 package org.mfsha.agent.serving.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.mfsha.agent.master.ClientRequest.encode;
 import static org.mfsha.agent.master.InterposedMaster.TIMEOUT;
 import static org.mfsha.agent.serving.RawMount.ROOT;
@@ -18,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.PrimitiveIterator;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -76,7 +77,8 @@ final class ProxyLoopIT implements ProxyLoop.Host {
     private final Semaphore mayRun = new Semaphore(1);
 
     private volatile Progress registration = Progress.NONE;
-    private volatile boolean closesRevealed;
+    private volatile Optional<Exception> failure = Optional.empty();
+    private volatile long openFile = MISSING_INODE;
     private int maxDescriptors = 65_536;
     private InterposedMaster master;
     private ProxyLoop loop;
@@ -93,7 +95,7 @@ final class ProxyLoopIT implements ProxyLoop.Host {
             handOver();
 
             assertThat(loop.report().proxiedClientsTotal()).isOne();
-            assertThat(loop.bypass()).isEmpty();
+            assertThat(loop.disruption()).isEmpty();
             stopProxy();
             assertStoresValue(mount);
             assertThat(mount().call(message(Packet.SESSION_LIST, (byte) 2)).array())
@@ -372,7 +374,7 @@ final class ProxyLoopIT implements ProxyLoop.Host {
             stopProxy();
 
             staying.awaitEnd();
-            assertThat(closesRevealed).isFalse();
+            assertThat(failure).isEmpty();
         });
     }
 
@@ -385,12 +387,12 @@ final class ProxyLoopIT implements ProxyLoop.Host {
 
             awaitExit();
             mount.awaitEnd();
-            assertThat(closesRevealed).isFalse();
+            assertThat(failure).isEmpty();
         });
     }
 
     @Test
-    void letsItsClientsReconnectDirectlyWhenItFails() throws Exception {
+    void keepsClientsWaitingAndHasMfsmasterReplacedWhenItFails() throws Exception {
         withProxy(() -> {
             RawMount mount = mount();
 
@@ -398,11 +400,18 @@ final class ProxyLoopIT implements ProxyLoop.Host {
                 throw new IllegalStateException("a defect");
             });
 
-            assertThatThrownBy(this::awaitExit).hasMessageContaining("a defect");
+            awaitExit();
+            assertThat(failure.orElseThrow()).hasMessage("a defect");
             mount.awaitEnd();
-            assertThat(closesRevealed).isTrue();
-            mount();
+            assertWaits(new RawMount(master), Duration.ofSeconds(1));
         });
+    }
+
+    /** Sends a request, and checks that it has no reply after the given time. No event would show that. */
+    private static void assertWaits(RawMount mount, Duration time) throws Exception {
+        mount.send(getValue(1));
+        Thread.sleep(time);
+        assertThat(mount.poll()).isEmpty();
     }
 
     @ParameterizedTest
@@ -430,8 +439,8 @@ final class ProxyLoopIT implements ProxyLoop.Host {
             assertThat(other.reply().getInt()).isEqualTo(2);
             awaitProxiedClients(1);
             assertThat(loop.report().delayedRequests()).isZero();
-            assertThat(loop.bypass().orElseThrow()).contains("session " + offender.session(), "internal error");
-            assertThat(closesRevealed).isFalse();
+            assertThat(loop.disruption().orElseThrow()).contains("session " + offender.session(), "internal error");
+            assertThat(failure).isEmpty();
         });
     }
 
@@ -465,47 +474,71 @@ final class ProxyLoopIT implements ProxyLoop.Host {
     }
 
     @Test
-    void reportsAClientThatWasServedDirectlyWhileItWasFrozen() throws Exception {
+    void keepsAClientWaitingWhileItIsStalledAndReportsThat() throws Exception {
         withProxy(() -> {
             awaitTick();
             freeze();
-            Thread.sleep(ProxyLoop.FREEZE_TIMEOUT); // No event marks the end of this time.
+            Await.present("the report", () -> loop.obstacle(BootClock.nanos()));
 
-            RawMount direct = mount();
+            var waiting = new RawMount(master);
+            assertWaits(waiting, Duration.ofSeconds(1));
 
             mayRun.release();
-            assertThat(Await.present("the report", loop::bypass)).contains("session " + direct.session(), "frozen");
-            awaitTick();
-            mount();
+            assertThat(waiting.reply().getInt()).isOne();
             awaitProxiedClients(1);
+            assertThat(loop.obstacle(BootClock.nanos())).isEmpty();
         });
     }
 
     @Test
-    void returnsAndReportsTheClientsForWhichItHasTooFewDescriptors() throws Exception {
-        maxDescriptors = 8; // Enough for one connection.
+    void servesAnotherHostWhileOneHostUsesUpItsDescriptors() throws Exception {
+        maxDescriptors = 32; // Enough for four connections.
         withProxy(() -> {
-            RawMount admitted = mount();
-            assertThat(loop.bypass()).isEmpty();
-            List<RawMount> others = new ArrayList<>();
+            var early = new RawMount(master, Inet4Address.ofLiteral("127.0.0.78"));
+            early.assertIsServed();
+            List<RawMount> flood = new ArrayList<>();
+            while (flood.size() < 40) {
+                flood.add(new RawMount(master));
+            }
+
+            var late = new RawMount(master, Inet4Address.ofLiteral("127.0.0.79"));
+
+            late.assertIsServed();
+            early.assertIsServed();
+            for (RawMount surplus : flood.subList(2, flood.size())) {
+                surplus.awaitEnd();
+            }
+            awaitProxiedClients(4);
+            assertThat(loop.disruption().orElseThrow()).contains("LimitNOFILE");
+            assertThat(loop.obstacle(BootClock.nanos())).isEmpty();
+            assertThat(failure).isEmpty();
+        });
+    }
+
+    @Test
+    void failsTheOlderWritesOfAnAbsentMountIfAFloodOfAppendsLosesReports() throws Exception {
+        withMaster(() -> {
+            RawMount absent = mount();
+            openFile = absent.create("log");
+            absent.disconnect();
+            startProxy(Map.of(absent.session(), Duration.ofMinutes(10)));
+            RawMount flooder = mount();
+            handOver();
+            awaitProxiedClients(0);
             freeze();
-            while (others.size() < 40) {
-                others.add(new RawMount(master));
+            for (int i = 0; !master.interposer().hasLostReports(); i++) {
+                assertThat(flooder.reserve(flooder.create("flood" + i), 1)).isZero();
             }
+
             mayRun.release();
-            for (RawMount other : others) {
-                other.assertIsServed();
-            }
-            awaitTick();
-            awaitProxiedClients(1);
-            assertThat(loop.bypass().orElseThrow()).contains("LimitNOFILE");
 
-            stopProxy();
-
-            admitted.awaitEnd();
-            for (RawMount other : others) {
-                other.assertIsServed();
-            }
+            Await.asserted(
+                    "the presumed append",
+                    () -> assertThat(loop.absentMounts().mounts())
+                            .flatExtracting(AbsentMounts.Mount::overtakenFiles)
+                            .contains(openFile));
+            mount();
+            assertThat(failure).isEmpty();
         });
     }
 
@@ -580,7 +613,7 @@ final class ProxyLoopIT implements ProxyLoop.Host {
                 AbsentMounts.NONE);
         var policy = new RecoveryPolicy(previous, takeoverAt);
         Interposer interposer = master.interposer();
-        loop = new ProxyLoop(interposer, interposer.startLending(), policy, new Pacing(_ -> {}, 0), this, List.of());
+        loop = new ProxyLoop(interposer, interposer.openLoans(), policy, new Pacing(_ -> {}, 0), this, List.of());
         running = new FutureTask<>(() -> {
             loop.run();
             return true;
@@ -697,8 +730,13 @@ final class ProxyLoopIT implements ProxyLoop.Host {
     }
 
     @Override
-    public void revealCloses() {
-        closesRevealed = true;
+    public PrimitiveIterator.OfLong openFilesOf(long session) {
+        return LongStream.of(openFile).iterator();
+    }
+
+    @Override
+    public void onFailure(Exception cause) {
+        failure = Optional.of(cause);
     }
 
     @Override

@@ -73,7 +73,7 @@ public final class ChunkOperationCheck {
      * @param nextVersion the version after its last entry
      * @param seconds the latest time of an entry, in seconds since 1970
      * @param lastGapVersion the version of the last entry after which an earlier takeover may have lost entries
-     * @param canFailWrites whether the changelog has all acknowledged entries, and the proxy can fail a write
+     * @param canFailWrites whether the changelog has all acknowledged entries, so that the proxy may fail a write
      * @param isOpen tests whether a session certainly has an inode open, which keeps it from being deleted
      */
     public record LogEnd(

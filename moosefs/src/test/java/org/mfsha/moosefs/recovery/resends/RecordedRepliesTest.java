@@ -103,7 +103,7 @@ final class RecordedRepliesTest {
 
     private Scenario takeOver(LostTail lost) {
         planner.useReplyRecords(records.snapshot());
-        var inherited = planner.plan(planner.nextVersion(), seconds, lost, true).inherited();
+        var inherited = planner.plan(planner.nextVersion(), seconds, lost).inherited();
         return new Scenario(inherited, true, Duration.ofMillis(600));
     }
 

@@ -46,7 +46,7 @@ final class ChangeHistoryTest {
     }
 
     private UnansweredChanges changes() {
-        return planner.plan(planner.nextVersion(), seconds, LostTail.NONE, true)
+        return planner.plan(planner.nextVersion(), seconds, LostTail.NONE)
                 .inherited()
                 .changes();
     }

@@ -38,7 +38,7 @@ final class PresumedOpensTest {
     }
 
     private TakeoverEntries.Plan plan(LostTail lost) {
-        return planner.plan(planner.nextVersion(), 500, lost, true);
+        return planner.plan(planner.nextVersion(), 500, lost);
     }
 
     private List<String> opens(LostTail lost) {

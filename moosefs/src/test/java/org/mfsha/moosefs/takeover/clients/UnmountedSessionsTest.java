@@ -54,9 +54,7 @@ final class UnmountedSessionsTest {
 
     private Set<Long> unmountedWithRecordOf(String text) {
         planner.useReplyRecords(Map.of(version, new ReplyRecord(version, 1, text.hashCode(), 0, Optional.empty())));
-        return planner.plan(planner.nextVersion(), 100, LostTail.NONE, true)
-                .mounts()
-                .unmounted();
+        return planner.plan(planner.nextVersion(), 100, LostTail.NONE).mounts().unmounted();
     }
 
     @Test
@@ -99,7 +97,7 @@ final class UnmountedSessionsTest {
     }
 
     private List<String> entriesAfterCrash() {
-        return planner.plan(planner.nextVersion(), 100, LostTail.UNACKNOWLEDGED, true).entries().stream()
+        return planner.plan(planner.nextVersion(), 100, LostTail.UNACKNOWLEDGED).entries().stream()
                 .map(ChangelogEntry::text)
                 .toList();
     }

@@ -52,7 +52,6 @@ class ChunkOperationCheckTest {
     private final Map<Long, Long> restored = new HashMap<>();
 
     private boolean restoreFails;
-    private boolean proxied = true;
     private long entriesRead;
     private LostTail lost = LostTail.UNACKNOWLEDGED;
     private Set<String> lostHost = Set.of();
@@ -116,7 +115,7 @@ class ChunkOperationCheckTest {
     }
 
     private ChunkOperationCheck check() {
-        return planner.checkChunkOperations(lost, lostHost, proxied);
+        return planner.checkChunkOperations(lost, lostHost);
     }
 
     private ChunkResolution resolve(Presence first, Presence second) {
@@ -130,7 +129,7 @@ class ChunkOperationCheckTest {
 
     private TakeoverEntries.Plan plan(ChunkResolution resolution) {
         planner.resolved(resolution);
-        return planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true);
+        return planner.plan(planner.nextVersion(), NOW, LostTail.NONE);
     }
 
     @ParameterizedTest
@@ -374,14 +373,6 @@ class ChunkOperationCheckTest {
         assertThat(plan(resolution).inherited().writes())
                 .extracting(OpenWrite::empty)
                 .containsExactly(empty);
-    }
-
-    @Test
-    void keepsDuplicationInDoubtWithoutProxyThatCouldFailItsWrite() throws IOException {
-        proxied = false;
-        log(DUPLICATION);
-
-        assertOnlyReported(resolve(ABSENT, UNKNOWN), "a snapshot");
     }
 
     @Test

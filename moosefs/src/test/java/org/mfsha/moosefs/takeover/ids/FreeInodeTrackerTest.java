@@ -42,7 +42,7 @@ class FreeInodeTrackerTest {
     void lostTakeoverEntriesAreNotReportedEvenIfTheLossStartsAmongThem() throws Exception {
         List<ChangelogEntry> entries = new ArrayList<>(plannerAfter("1|SESSION():5", "1|ACQUIRE(5,2)", "1|TRUNC(2,0):7")
                 .takeoverEntries()
-                .plan(13, NOW, new LostTail(true, 1), true)
+                .plan(13, NOW, new LostTail(true, 1))
                 .entries());
         entries.add(new ChangelogEntry(13 + entries.size(), NOW + "|CREATE(1,file,1,420,0,0,0,0):4"));
         var describer = new LostChangeDescriber(PathResolver.empty());
@@ -59,9 +59,7 @@ class FreeInodeTrackerTest {
         ReservationPlanner planner = plannerAfter();
 
         assertThat(planner.plan(LostTail.UNBOUNDED)).hasSizeLessThan(TakeoverEntries.INODE_RESERVATION_ENTRIES);
-        assertThat(planner.takeoverEntries()
-                        .plan(10, NOW, LostTail.UNBOUNDED, true)
-                        .idsAreSafe())
+        assertThat(planner.takeoverEntries().plan(10, NOW, LostTail.UNBOUNDED).idsAreSafe())
                 .isFalse();
     }
 
@@ -202,11 +200,11 @@ class FreeInodeTrackerTest {
     void reservesNothingWhenChangelogIsComplete() throws Exception {
         TakeoverEntries takeoverEntries = plannerAfter().takeoverEntries();
         assertThat(takeoverEntries
-                        .plan(takeoverEntries.nextVersion(), NOW, LostTail.NONE, false)
+                        .plan(takeoverEntries.nextVersion(), NOW, LostTail.NONE)
                         .entries())
                 .isEmpty();
         assertThat(takeoverEntries
-                        .plan(takeoverEntries.nextVersion(), NOW, LostTail.NONE, false)
+                        .plan(takeoverEntries.nextVersion(), NOW, LostTail.NONE)
                         .idsAreSafe())
                 .isTrue();
     }
@@ -215,12 +213,12 @@ class FreeInodeTrackerTest {
     void reportsIdsAsUnsafeWhenRequiredReservationIsImpossible() throws Exception {
         TakeoverEntries takeoverEntries = plannerAfter("1|UNDEL(5)").takeoverEntries();
         assertThat(takeoverEntries
-                        .plan(takeoverEntries.nextVersion(), NOW, new LostTail(true, 1), false)
+                        .plan(takeoverEntries.nextVersion(), NOW, new LostTail(true, 1))
                         .idsAreSafe())
                 .isFalse();
         TakeoverEntries fullyTracked = plannerAfter().takeoverEntries();
         assertThat(fullyTracked
-                        .plan(fullyTracked.nextVersion(), NOW, new LostTail(true, 1), false)
+                        .plan(fullyTracked.nextVersion(), NOW, new LostTail(true, 1))
                         .idsAreSafe())
                 .isTrue();
     }
@@ -241,7 +239,7 @@ class FreeInodeTrackerTest {
                 7,
                 Map.of("NODE 1.3", new byte[10], "FREE 1.0", TestMetadataFiles.removedInodes()));
         TakeoverEntries takeoverEntries = TakeoverEntries.from(MetadataFile.open(file), NOW);
-        assertThat(takeoverEntries.plan(10, NOW, new LostTail(true, 1), false).idsAreSafe())
+        assertThat(takeoverEntries.plan(10, NOW, new LostTail(true, 1)).idsAreSafe())
                 .isFalse();
     }
 
@@ -263,7 +261,7 @@ class FreeInodeTrackerTest {
         }
 
         List<String> plan(LostTail lost) {
-            return takeoverEntries.plan(takeoverEntries.nextVersion(), NOW, lost, false).entries().stream()
+            return takeoverEntries.plan(takeoverEntries.nextVersion(), NOW, lost).entries().stream()
                     .map(ChangelogEntry::text)
                     .filter(text -> !text.contains("CHUNK"))
                     .filter(text -> !text.contains("SESDISCONNECTED"))
