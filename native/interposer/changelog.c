@@ -2,18 +2,23 @@
 /*
  * Provides the stream to which mfsmaster appends its changelog, and reads the version at the start of each line. With
  * CHANGELOG_SAVE_MODE 1 or 2, mfsmaster writes an entry there before it sends anything that depends on the entry
- * (changelog.c, changelog_mr; 3.0.117 to 4.59.2). The versions are known even if the disk is full.
+ * (changelog.c, changelog_mr; 3.0.117 to 4.59.2).
  *
  * The entries reach the file only before the first message that may depend on them, or before mfsmaster waits. By then,
  * their replies are usually recorded, so a change that is salvaged from a killed mfsmaster has its reply record. A
  * reply to the agent, a full buffer, or asynchronous replication can write an entry a moment earlier. To all other
  * processes, a killed mfsmaster seems to have died before it executed the buffered entries.
+ *
+ * mfsmaster would ignore a failed write, and confirm the change. Here it exits instead, so the file has every entry
+ * that a client or a standby has seen. It does not wait for space: mounts would reconnect, and have requests executed
+ * twice.
  */
 #include "interposer.h"
 
 #include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <sysexits.h>
 
 /* The state of the scan of a text in which each line has the form "VERSION: ENTRY". */
 struct scanner {
@@ -30,7 +35,9 @@ struct scanner {
 static struct {
     FILE *stream;
     char name[NAME_MAX];
-    int fd; /* -1 while the file cannot be opened */
+    /* The descriptor stays open after a rotation until the next write, so that no connection can take its number. */
+    enum { NO_FILE, CURRENT_FILE, FORMER_FILE } state;
+    int fd;
     struct scanner scanner;
     char line[LINE_BYTES];
 
@@ -58,21 +65,51 @@ static void scan_versions(struct scanner *scanner, const char *text, size_t leng
     }
 }
 
+/* Ends mfsmaster without a save, like a crash. The agent then lets a standby take over. */
+__attribute__((noreturn)) static void exit_after_error(void) {
+    /* The agent reports the last line of this stream as the cause. */
+    fprintf(stderr, "could not write the changelog (%s); exiting, so that no change is lost\n", strerror(errno));
+    _exit(EX_IOERR);
+}
+
+/* Returns only when the file has the whole text. */
 static void write_to_file(const char *text, size_t length) {
-    if (changelog.fd < 0) {
-        changelog.fd = open(changelog.name, O_WRONLY | O_CREAT | O_APPEND, 0666);
+    if (changelog.state == FORMER_FILE) {
+        system_close(changelog.fd);
     }
-    for (size_t done = 0; changelog.fd >= 0 && done < length;) {
-        ssize_t written = write(changelog.fd, text + done, length - done);
-        if (written <= 0) {
-            break;
+    if (changelog.state != CURRENT_FILE) {
+        if ((changelog.fd = open(changelog.name, O_WRONLY | O_CREAT | O_APPEND, 0666)) < 0) {
+            exit_after_error();
         }
-        done += (size_t) written;
+        changelog.state = CURRENT_FILE;
+    }
+    for (size_t done = 0; done < length;) {
+        const ssize_t written = write(changelog.fd, text + done, length - done);
+        if (written > 0) {
+            done += (size_t) written;
+        } else if (written == 0 || errno != EINTR) {
+            exit_after_error();
+        }
+    }
+}
+
+/* A failed fsync cannot be repeated, because the kernel may have dropped the data. */
+static void sync_file(void) {
+    if (changelog.state == CURRENT_FILE && fsync(changelog.fd) < 0) {
+        exit_after_error();
+    }
+}
+
+static void reserve_descriptor(void) {
+    if (changelog.state == NO_FILE) {
+        changelog.fd = open("/", O_RDONLY);
+        changelog.state = changelog.fd < 0 ? NO_FILE : FORMER_FILE;
     }
 }
 
 /* Writes the buffered entries to the file, unless it already has all those before a version. */
 void changelog_flush(int64_t version) {
+    reserve_descriptor(); /* The first poll comes here, before any connection is accepted. */
     if (version <= changelog.flushed) {
         return;
     }
@@ -80,7 +117,7 @@ void changelog_flush(int64_t version) {
         write_to_file(changelog.buffer, changelog.length);
     }
     if (changelog.needs_sync) {
-        fsync(changelog.fd); /* mfsmaster ignores the result too. */
+        sync_file();
     }
     changelog.length = 0;
     changelog.needs_sync = false;
@@ -102,10 +139,6 @@ static void interpret(const char *text, size_t length) {
     }
 }
 
-/*
- * Always reports success, because the C library would otherwise discard entries without passing them to this function.
- * mfsmaster ignores the result in any case, and the agent notices a gap in the file.
- */
 static ssize_t append_entries(void *cookie __attribute__((unused)), const char *text, size_t length) {
     interpret(text, length);
     if (length <= BUFFER_BYTES - changelog.length) {
@@ -122,13 +155,14 @@ static ssize_t append_entries(void *cookie __attribute__((unused)), const char *
 static int close_file(void *cookie __attribute__((unused))) {
     changelog_flush(INT64_MAX);
     changelog.stream = NULL;
-    return changelog.fd < 0 ? 0 : system_close(changelog.fd);
+    return 0;
 }
 
 /* Returns the stream. It opens the file at its first write. */
 FILE *changelog_open(const char *name) {
     snprintf(changelog.name, sizeof changelog.name, "%s", name);
-    changelog.fd = -1;
+    changelog.state = changelog.state == NO_FILE ? NO_FILE : FORMER_FILE;
+    reserve_descriptor();
     changelog.stream = fopencookie(NULL, "a", (cookie_io_functions_t) {.write = append_entries, .close = close_file});
     /* Line buffering delivers each entry at once, even if mfsmaster does not flush the stream. */
     if (changelog.stream == NULL || setvbuf(changelog.stream, changelog.line, _IOLBF, LINE_BYTES) != 0) {

@@ -349,6 +349,8 @@ static inline void reset(void) {
     CHECK(munmap(status, sizeof(struct status_page)) == 0);
     deactivate();
     control_close(&agent);
+    CHECK(close(changelog.fd) == 0);
+    changelog.state = NO_FILE;
     changelog.scanner = (struct scanner) {0};
     released = deletion_count = peer_count = 0;
     event_count = 0;

@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
+#include <sysexits.h>
 
 static struct peer *client, *server;
 
@@ -845,24 +846,36 @@ static void changelog_is_appended_synced_and_rotated(void) {
         entries = fopen("changelog.0.mfs", "a");
         int64_t version = log_entry();
         CHECK(agent.status->end == version && fileno(entries) == -1 && changelog.needs_sync);
-        CHECK(fclose(entries) == 0 && !changelog.needs_sync && fcntl(changelog.fd, F_GETFD) < 0);
+        CHECK(fclose(entries) == 0 && !changelog.needs_sync);
     }
     CHECK(file_has("changelog.1.mfs", "100: 1|NOP()\n101: 1|NOP()\n") && file_has("changelog.0.mfs", "102: 1|NOP()\n"));
 }
 
-static void entries_count_even_if_they_cannot_be_stored(void) {
-    CHECK(fclose(entries) == 0 && mkdir("changelog.0.mfs", 0700) == 0);
-    entries = fopen("changelog.0.mfs", "a");
-    int64_t version = log_entry();
-    turn();
-    CHECK(agent.status->end == version && rmdir("changelog.0.mfs") == 0);
-    CHECK(signal(SIGXFSZ, SIG_IGN) != SIG_ERR && setrlimit(RLIMIT_FSIZE, &(struct rlimit) {16, 16}) == 0);
-    for (int i = 0; i < 3; i++) {
-        version = log_entry();
-        CHECK(agent.status->end == version);
+static void mfsmaster_exits_without_a_reply_if_the_changelog_cannot_be_written(void) {
+    const char *const names[] = {"/dev/full", "missing/changelog.0.mfs"};
+    for (int i = 0; i < 2; i++) {
+        const pid_t master = fork();
+        if (master == 0) {
+            CHECK(fputs("100: 1|NOP()\n", changelog_open(names[i])) >= 0);
+            changelog_flush(INT64_MAX); /* This precedes every reply. */
+            _exit(0);
+        }
+        int result;
+        CHECK(waitpid(master, &result, 0) == master && WIFEXITED(result) && WEXITSTATUS(result) == EX_IOERR);
     }
-    turn();
-    CHECK(file_has("changelog.0.mfs", "101: 1|NOP()\n102"));
+}
+
+static void rotation_succeeds_although_connections_use_all_descriptors(void) {
+    CHECK(fclose(entries) == 0 && (entries = fopen("changelog.0.mfs", "a")) != NULL);
+    log_entry();
+    CHECK(fclose(entries) == 0 && unlink("changelog.0.mfs") == 0);
+    const int spare = dup(client->remote);
+    CHECK(setrlimit(RLIMIT_NOFILE, &(struct rlimit) {256, 256}) == 0);
+    while (dup(client->remote) >= 0) {
+    }
+    entries = fopen("changelog.0.mfs", "a");
+    log_entry();
+    CHECK(fclose(entries) == 0 && close(spare) == 0 && file_has("changelog.0.mfs", "101: 1|NOP()\n"));
 }
 
 static void long_entry_counts_once_and_without_a_flush(void) {
@@ -964,7 +977,8 @@ int main(void) {
     RUN(reused_descriptor_inherits_nothing_although_a_child_keeps_the_old_socket);
     RUN(forked_child_is_inactive_and_does_not_disturb_its_parent);
     RUN(changelog_is_appended_synced_and_rotated);
-    RUN(entries_count_even_if_they_cannot_be_stored);
+    RUN(mfsmaster_exits_without_a_reply_if_the_changelog_cannot_be_written);
+    RUN(rotation_succeeds_although_connections_use_all_descriptors);
     RUN(long_entry_counts_once_and_without_a_flush);
     RUN_UNATTACHED(entries_and_replies_from_before_the_attachment_are_held);
     return 0;

@@ -22,10 +22,9 @@ import org.mfsha.linux.Preallocation;
 /**
  * Preallocates disk space for the leader's changelog files, and reports when the disk is full.
  *
- * <p>mfsmaster ignores errors when it writes a changelog entry and acknowledges the entry anyway (changelog.c,
- * changelog_mr). With preallocated blocks it can keep writing on a full disk, so a failed preallocation leaves enough
- * time for a switchover. Entries that are already missing from the file are reported too. Not
- * thread-safe, except for {@link #problems}.
+ * <p>The interposer ends mfsmaster when it cannot write its changelog. With preallocated blocks it can keep writing
+ * on a full disk, so a failed preallocation leaves enough time for a switchover. Entries that could not be copied from
+ * the file are reported too. Not thread-safe, except for {@link #problems}.
  */
 public final class DiskReserve implements LeaderTask {
     private static final Logger LOG = System.getLogger(DiskReserve.class.getName());
@@ -169,7 +168,7 @@ public final class DiskReserve implements LeaderTask {
     private void disablePreallocation(IOException e) {
         LOG.log(
                 Level.WARNING,
-                "could not preallocate disk space for the changelog; entries may be lost if the disk becomes full: {0}",
+                "could not preallocate disk space for the changelog, so a full disk will end mfsmaster: {0}",
                 e.getMessage());
         preallocationSupported = false;
     }
