@@ -89,7 +89,9 @@ public final class ReplicaReport {
                                 : host.store().rejectedEntries().blocking())
                         .map(entry -> entry.describe() + ", see `mfsha skip-entry --help`; ")
                         .orElse("")
-                + (lifecycle.state() instanceof ReplicaState.Receiving && isSynchronous.getAsBoolean()
+                + (lifecycle.state() instanceof ReplicaState.Receiving
+                                && isSynchronous.getAsBoolean()
+                                && lifecycle.coldStart().doubt().isEmpty()
                         ? "it has all acknowledged changes; "
                         : "")
                 + lifecycle.notReadyReason()

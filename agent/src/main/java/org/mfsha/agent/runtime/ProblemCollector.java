@@ -88,8 +88,8 @@ final class ProblemCollector {
         }
         return ProblemId.NOT_SYNCHRONOUS.problem(
                 Problem.CLUSTER,
-                "synchronous replication is inactive because no standby is in sync: if the "
-                        + "leader's host fails now, the most recent acknowledged changes will be lost",
+                "no standby is in sync, so new changes have no second copy: if the leader's host fails now, no node"
+                        + " takes over until it returns",
                 "start or repair a standby, or wait until it has caught up. It needs the leader's TCP port "
                         + agentPort);
     }

@@ -30,7 +30,6 @@ import static org.mfsha.agent.status.ProblemId.REPLICATION_LAG;
 import static org.mfsha.agent.status.ProblemId.REPLICA_DIFFERS;
 import static org.mfsha.agent.status.ProblemId.REPORT_MISSING;
 import static org.mfsha.agent.status.ProblemId.STANDBY_NOT_READY;
-import static org.mfsha.agent.status.ProblemId.SYNCHRONOUS_FAILED;
 import static org.mfsha.agent.status.ProblemId.VIRTUAL_IP_UNREACHABLE;
 
 import java.util.ArrayList;
@@ -86,8 +85,7 @@ public final class ProblemOrder {
                         ELECTION_SETTINGS_MISMATCH,
                         NO_VOTER_STATE,
                         DISK_FAILED);
-            case NO_HOT_STANDBY, NOT_SYNCHRONOUS, CLIENTS_BLOCKED ->
-                Set.of(NODE_UNREACHABLE, STANDBY_NOT_READY, SYNCHRONOUS_FAILED);
+            case NO_HOT_STANDBY, NOT_SYNCHRONOUS, CLIENTS_BLOCKED -> Set.of(NODE_UNREACHABLE, STANDBY_NOT_READY);
             case STANDBY_NOT_READY ->
                 Set.of(
                         DISK_FAILED,
@@ -101,7 +99,6 @@ public final class ProblemOrder {
                         REPLICATION_LAG,
                         MESSAGES_BLOCKED,
                         REPORT_MISSING); // A blocked TCP port also keeps the acknowledgements from the leader.
-            case SYNCHRONOUS_FAILED, RECOVERY_PROXY_FAILED -> Set.of(INTERPOSER_INACTIVE);
             case HOSTS_NOT_RECONNECTED -> Set.of(NODE_UNREACHABLE, MOUNTS_REFUSED, ALL_MOUNTS_REFUSED);
             case FAILURE_DURING_PAUSE, CHUNKSERVERS_DISCONNECTED, ABSENT_MOUNT_HOLDS_LOCKS -> Set.of(NODE_UNREACHABLE);
             case START_BLOCKED -> Set.of(DISK_FAILED, DISK_SPACE_LOW);

@@ -28,6 +28,7 @@ import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message;
+import org.mfsha.core.protocol.SyncStandbys;
 import org.mfsha.linux.BootClock;
 
 /** Tests the actions of the core from a successful takeover until the node has stopped serving. */
@@ -305,7 +306,7 @@ final class LeadershipTest {
         node.execute(new Action.Resume(later));
         node.execute(new Action.BumpEpoch(BUMPED));
         node.execute(new Action.Undrain(2));
-        node.execute(new Action.AwaitAcks(2, Set.of()));
+        node.execute(new Action.AwaitAcks(2, new SyncStandbys(1, Set.of(), true)));
         node.execute(new Action.KillMaster(2, "no reply"));
         node.execute(new Action.StopServing(2, "another leader exists"));
         node.execute(new Action.ShortenLease(2, 7, 1_000));

@@ -168,7 +168,7 @@ class RealMasterTakeoverIT {
 
     @Test
     void takeoverEntriesReleaseLocksOfUnfinishedWrites() throws Exception {
-        assertThat(locksAfterRestore(true)).isEmpty();
+        assertThat(locksAfterRestore(true, "RELEASE(1,102)")).isEmpty();
     }
 
     @Test

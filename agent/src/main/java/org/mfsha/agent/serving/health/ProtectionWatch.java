@@ -53,7 +53,7 @@ public final class ProtectionWatch implements LeaderTask {
         return new ProtectionWatch(
                 source,
                 (lasted, description) ->
-                        stepDown.reportImpaired(Cause.REPLIES_LOST, Optional.empty(), lasted, description),
+                        stepDown.reportImpaired(Cause.PROTECTION_FAILED, Optional.empty(), lasted, description),
                 BootClock::nanos);
     }
 
