@@ -35,6 +35,9 @@ final class DocumentsTest {
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
 
+    /** Matches the target of a link to a row of a table. */
+    private static final Pattern HTML_ANCHOR = Pattern.compile("<a id=\"([^\"]+)\"></a>");
+
     /** These are not subcommands: bin/mfsha passes them to a native program that needs no JVM. */
     private static final List<String> FAILOVER_MANAGER_COMMANDS = List.of("promote", "demote", "external-check");
 
@@ -55,6 +58,12 @@ final class DocumentsTest {
 
     private static Stream<MatchResult> matches(Pattern pattern, String text) {
         return pattern.matcher(text).results();
+    }
+
+    private static Stream<String> anchors(String page) {
+        return Stream.concat(
+                matches(HEADING, page).map(heading -> ProblemsPage.anchor(heading.group(1))),
+                matches(HTML_ANCHOR, page).map(anchor -> anchor.group(1)));
     }
 
     /** Returns the output of {@code --help}, or an empty string if the command does not exist. */
@@ -105,10 +114,7 @@ final class DocumentsTest {
                     ? document
                     : document.resolveSibling(parts[0]).normalize();
             boolean exists = Files.exists(ROOT.resolve(target))
-                    && (parts.length == 1
-                            || matches(HEADING, text(target))
-                                    .map(heading -> ProblemsPage.anchor(heading.group(1)))
-                                    .anyMatch(parts[1]::equals));
+                    && (parts.length == 1 || anchors(text(target)).anyMatch(parts[1]::equals));
             if (!exists) {
                 broken.add(link);
             }
