@@ -154,7 +154,7 @@ public final class Agent implements AutoCloseable {
                 cluster.state(),
                 cluster.chunkservers(),
                 cluster.problems(),
-                new SettingsSync(members, cluster.health(), cluster.problems(), network, this::reconfigure),
+                new SettingsSync(members, cluster.health(), network, this::reconfigure),
                 disk::writeTime);
         Optional<Candidate> candidate = Optional.empty();
         if (config.cluster().self().kind().hasReplica()) {

@@ -68,12 +68,7 @@ final class ReadinessTest {
     @BeforeEach
     void create(@TempDir Path directory) throws Exception {
         node = new CandidateFixture(directory, CandidateFixture.Settings.DEFAULT);
-        settings = new SettingsSync(
-                node.cluster.members(),
-                node.cluster.health(),
-                node.cluster.problems(),
-                node.cluster.network(),
-                _ -> {});
+        settings = new SettingsSync(node.cluster.members(), node.cluster.health(), node.cluster.network(), _ -> {});
         monitor = new ReadinessMonitor(
                 node.cluster.state(),
                 node.cluster.chunkservers(),

@@ -67,8 +67,7 @@ final class ReportsTest {
                     cluster.state(),
                     cluster.chunkservers(),
                     cluster.problems(),
-                    new SettingsSync(
-                            cluster.members(), cluster.health(), cluster.problems(), cluster.network(), _ -> {}),
+                    new SettingsSync(cluster.members(), cluster.health(), cluster.network(), _ -> {}),
                     () -> voteWriteTime);
             node = new Witness(
                     config, cluster.view(), cluster.network(), cluster.stepDown(), cluster.evictions(), readiness);

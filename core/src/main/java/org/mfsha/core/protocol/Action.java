@@ -1,7 +1,6 @@
 package org.mfsha.core.protocol;
 
 import java.util.Optional;
-import java.util.Set;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Generation;
@@ -119,12 +118,7 @@ public sealed interface Action {
      * Reports that a quorum has stored the requested in-sync set. From now on, replies to clients need acknowledgements
      * from its standbys only.
      */
-    record AwaitAcks(long epoch, SyncStandbys request) implements Action {
-        /** Creates the response to a leader's first request. */
-        public AwaitAcks(long epoch, Set<NodeId> standbys) {
-            this(epoch, new SyncStandbys(1, standbys, true));
-        }
-    }
+    record AwaitAcks(long epoch, SyncStandbys request) implements Action {}
 
     /** Reads the last changelog entries of an mfsmaster that has exited. The result is {@link Event.Salvaged}. */
     record Salvage(long epoch) implements Action {}

@@ -23,7 +23,6 @@ import org.mfsha.agent.requests.Requester;
 import org.mfsha.agent.requests.Requests;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.status.ProblemRegistry;
 import org.mfsha.moosefs.files.DurableFile;
 
 /**
@@ -51,12 +50,7 @@ public final class SettingsSync {
      * @param reconfigure passes a changed configuration to all components
      * @throws IOException if the file with the installed version is damaged
      */
-    public SettingsSync(
-            Members members,
-            HealthTable health,
-            ProblemRegistry registry,
-            Requester requester,
-            Consumer<Config> reconfigure)
+    public SettingsSync(Members members, HealthTable health, Requester requester, Consumer<Config> reconfigure)
             throws IOException {
         Config config = members.config();
         this.members = members;
