@@ -1,10 +1,13 @@
 package org.mfsha.lab.safeoperations;
 
+import static org.assertj.core.api.Assumptions.assumeThatCode;
+
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.mfsha.lab.MooseFs;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.fixture.SharedClusterTests;
@@ -17,7 +20,13 @@ class MetaloggerLabTest extends SharedClusterTests {
 
     @Override
     protected Cluster startCluster() throws Exception {
-        return Cluster.start(Cluster.spec().withHosts(2, 1, 0, 1).withMetaloggers(1));
+        assumeThatCode(() -> MooseFs.version("testing"))
+                .as("Debian testing is available")
+                .doesNotThrowAnyException();
+        // A metalogger before 4.57.7 notices its timeout, and would pass without any help.
+        return Cluster.start(
+                Cluster.spec().withHosts(2, 1, 0, 1).withMetaloggers(1),
+                prepared -> prepared.lab().install(METALOGGER, MooseFs.version("testing")));
     }
 
     @Test
@@ -36,7 +45,14 @@ class MetaloggerLabTest extends SharedClusterTests {
     void continuesAfterPowerCutOfAllNodes() throws Exception {
         awaitSteadyMetalogger("before-cut");
 
+        // The lab's kernel keeps the closed sockets, whose FIN must not arrive after the boot.
+        cluster.on(leader, "sh", "-c", "echo 1 >/proc/sys/net/ipv4/tcp_orphan_retries");
         cluster.lab().powerOff(leader, standby, "w1");
+        String port = ":" + cluster.lab().spec().ports().metaloggers();
+        Await.until("the end of the closed sockets", Cluster.TIMEOUT, () -> {
+            String sockets = cluster.on(leader, "ss", "-Htn").output();
+            return !sockets.contains(Cluster.VIRTUAL_IP + port);
+        });
         cluster.restoreSteadyState();
 
         awaitBackupOf("after-cut");
