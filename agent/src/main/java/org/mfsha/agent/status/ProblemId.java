@@ -244,10 +244,12 @@ public enum ProblemId {
 
             Usual causes: `SYNCHRONOUS` is `strict`, and the only standby is down. Rarely, the agent could not remove
             one of its own firewall rules, and keeps trying. Or the leader has lost a standby, and no quorum has
-            confirmed its removal.
+            confirmed its removal. The leader also keeps clients waiting [while a protection
+            fails](../internals/recovery.md#when-a-protection-fails).
 
-            Remedy: Start or repair a standby. To serve without one, set `SYNCHRONOUS = on` in the leader's `mfsha.cfg`,
-            and run `mfsha reload` there. New changes then have no second copy until a standby is back.
+            Remedy: If the message names a cause on the leader, correct it. Otherwise start or repair a standby. To
+            serve without one, set `SYNCHRONOUS = on` in the leader's `mfsha.cfg`, and run `mfsha reload` there. New
+            changes then have no second copy until a standby is back.
             """),
     SYNCHRONOUS_FAILED(MINOR, SHARED, Guide.PROBLEM_LIST, """
             `SYNCHRONOUS` is not `off`, but the leader cannot hold replies, and replicates asynchronously. If the
@@ -260,17 +262,11 @@ public enum ProblemId {
             `interposer-inactive` on the former leader.
             """),
     INTERPOSER_INACTIVE(MINOR, SHARED, Guide.PROBLEM_LIST, """
-            The named node's mfsmaster runs without the interposer, which is the library that mfsha loads into it. With
-            `SYNCHRONOUS = strict`, the node does not take over. Otherwise it does, but with less protection while it
-            leads:
+            The interposer, which is the library that mfsha loads into mfsmaster, does not work with the named node's
+            mfsmaster. That node stores every change, but does not take over, because it could lose confirmed changes.
 
-            - Replication is asynchronous.
-            - The next leader does not learn which chunk copies are being deleted, so MooseFS may count a copy that no
-              longer exists.
-            - After this node has taken over, clients are slower while the chunkservers report their chunks.
-            - The [recovery proxy cannot protect the clients](#recovery-proxy-failed) in that takeover.
-            - If the node loses its majority, only mfsha's watchdog process stops mfsmaster. After a pause of its
-              container, mfsmaster can therefore confirm changes that are then lost.
+            If the message names the installed mfsmaster, the running one is older and still works. The node is then
+            lost as a successor at the next restart of its mfsmaster or agent.
 
             The message names the cause, which the agent has found in its [self-test](readiness.md#the-interposer).
 
@@ -288,8 +284,9 @@ public enum ProblemId {
               Install a standard build of a [tested MooseFS version](platforms.md), or upgrade mfsha.
 
             Within a minute, a standby's agent starts a new mfsmaster, and the problem ends when that has loaded the
-            metadata. If the problem remains, as it does on a leader or after a change of `MASTER_PROGRAM`, [restart the
-            agent](../guide/maintenance.md#restart-only-a-service).
+            metadata. If the problem remains, as it does after a change of `MASTER_PROGRAM`, [restart the
+            agent](../guide/maintenance.md#restart-only-a-service). To return to plain MooseFS instead, run `mfsha leave
+            --master`.
             """),
     INTERPOSER_UNVERIFIED(MINOR, SHARED, Guide.PROBLEM_LIST, """
             The named node's mfsmaster uses the interposer, but its [self-test](readiness.md#the-interposer) has not
@@ -446,16 +443,14 @@ public enum ProblemId {
             Remedy: Make the directory writable, or run `mfsha switchover`.
             """),
     RECOVERY_PROXY_FAILED(MINOR, SHARED, Guide.PROBLEM_LIST, """
-            The recovery proxy failed during the leader's takeover. Clients may have stalled, and concurrent appends may
-            have overwritten each other.
+            The recovery proxy has closed the connection of a client, which had to reconnect. A request that was in
+            progress may have been executed twice. The details name the first such session.
 
-            Usual causes: The leader's mfsmaster runs [without the interposer](#interposer-inactive). At a large site,
-            the agent's limit of open files may be [too low](../internals/recovery.md#many-mounts). If the details name
-            a session, only that client may be affected.
+            Usual causes: The agent's limit of open files is [too low](../internals/recovery.md#many-mounts), or the
+            proxy had an internal error.
 
-            Remedy: Run `mfsha doctor` on the leader, and remount the clients. Check the latest writes of their
-            applications, especially to files that were being appended to. Report an internal error with the agent's
-            log.
+            Remedy: Run `mfsha doctor` on the leader, and check the latest operations of that client. Report an internal
+            error with the agent's log.
             """),
     DELETIONS_UNVERIFIED(MINOR, SHARED, Guide.PROBLEM_LIST, """
             The agent cannot check which [chunk deletions](../internals/recovery.md#commands-that-outlast-their-master)
@@ -514,7 +509,7 @@ public enum ProblemId {
             Some chunks that should have several copies have at most one current copy. If its host stops, their files
             wait until it returns.
 
-            Usual causes: A chunkserver is down. Or it has just returned, and MooseFS needs five minutes or more to
+            Usual causes: A chunkserver is down. Or it has just returned, and MooseFS needs a minute or more to
             replace its outdated copies. The problem is also listed if a host has several chunkservers, and neither
             `CHUNKS_UNIQUE_MODE` nor the labels of a storage class keep the copies apart. If a class adds the second
             copy later, its chunks are reported only while a chunkserver is absent, and during the repair afterwards.
@@ -526,7 +521,8 @@ public enum ProblemId {
     PLACEHOLDERS_MISSING(MINOR, SHARED, Guide.PROBLEM_LIST, """
             The leader could not register or remove one of its [placeholder
             chunkservers](../guide/monitoring.md#placeholder-chunkservers). If one is missing and a chunkserver stops,
-            mfsmaster may accept outdated copies, and files would return old data. The leader tries again every second.
+            mfsmaster may accept outdated copies, and files would return old data. The leader keeps trying, and
+            switches over if it can. After a takeover, clients wait until the placeholders are registered.
 
             Usual causes: The leader's firewall blocks connections from its own host to port 9420. Or this release of
             mfsha does not support your version of MooseFS.
@@ -579,9 +575,10 @@ public enum ProblemId {
             Clients have missed replies while mfsmaster was blocked. Their writes hang, and mfsha ends this with a
             switchover as soon as a standby is ready.
 
-            Usual causes: The quorum was lost for more than 10 s, and the standby has not returned yet.
+            Usual causes: Replies have waited for a standby for more than 35 s, or mfsmaster has hung for more than 8 s,
+            and no standby is ready.
 
-            Remedy: Start the standby. Otherwise the writes continue after two to five minutes, and a few can fail.
+            Remedy: Start the standby. Otherwise the writes continue after up to three minutes.
             """),
     HOSTS_NOT_RECONNECTED(MINOR, SHARED, Guide.PROBLEM_LIST, """
             Some clients have not reconnected within 15 s of the takeover, and cannot use the file system. A host is
@@ -627,8 +624,7 @@ public enum ProblemId {
             """),
     MOUNTS_REFUSED(MINOR, SHARED, Guide.PROBLEM_LIST, """
             The named mounts try to reconnect, and mfsmaster rejects them. Their programs wait, and get `EIO` after
-            about two minutes. A new mount that is rejected is not listed, because `mfsmount` reports that itself. While
-            the [interposer is inactive](#interposer-inactive), refused mounts are shown as absent.
+            about two minutes. A new mount that is rejected is not listed, because `mfsmount` reports that itself.
 
             Usual causes: `mfsexports.cfg` no longer admits their address, directory or password.
 
