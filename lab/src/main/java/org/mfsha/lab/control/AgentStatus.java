@@ -15,7 +15,8 @@ import java.util.stream.Stream;
  * @param virtualIpHolder the node that holds the virtual IP, as known to this agent
  * @param pause the keyword for the phase of the current pause; empty if there is no pause
  * @param synchronous the synchronous standbys, which have every changelog entry acknowledged to clients
- * @param awaitsSynchronous whether synchronous replication is enabled and works, but no standby is in sync yet
+ * @param awaitsSynchronous whether synchronous replication is enabled, but no standby is in sync yet
+ * @param unprotectedMillis for how long this agent has served without a synchronous standby since its start
  * @param recovery the state of the leader's recovery after its takeover
  */
 public record AgentStatus(
@@ -31,6 +32,7 @@ public record AgentStatus(
         Optional<String> pause,
         List<String> synchronous,
         boolean awaitsSynchronous,
+        long unprotectedMillis,
         Recovery recovery) {
     /** The fields of the agent's {@code RecoveryStatus} that the lab uses; all 0 or false if it reports none. */
     public record Recovery(
@@ -156,7 +158,8 @@ public record AgentStatus(
                 problems,
                 fields.object("pause").text("phase"),
                 fields.object("synchronous").texts("standbys"),
-                problemIds.contains("not-synchronous") && !problemIds.contains("synchronous-failed"),
+                problemIds.contains("not-synchronous"),
+                fields.object("synchronous").number("unprotectedMillis"),
                 new Recovery(
                         recovery.flag("active"),
                         !recovery.text("phase").orElse("registration").equalsIgnoreCase("registration"),

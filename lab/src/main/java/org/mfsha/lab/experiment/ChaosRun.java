@@ -9,12 +9,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
@@ -147,6 +149,7 @@ final class ChaosRun implements AutoCloseable {
                     ? Optional.of(observer.startRemoteJobs(number))
                     : Optional.empty();
             List<InjectedFault> injected = new ArrayList<>();
+            Map<String, Long> aloneBefore = unprotectedMillis();
             Set<String> killed = new HashSet<>();
             for (List<PlannedFault> faults : round.groups()) {
                 Topology current = injected.isEmpty() ? topology : awaitSteadyState();
@@ -226,6 +229,7 @@ final class ChaosRun implements AutoCloseable {
                     .result(kinds, description + " -> " + after.leader() + " is the leader", verdict)
                     .with(appends)
                     .with(observer.mixedCounts())
+                    .with("alone_ms", aloneMillisSince(aloneBefore))
                     .with("round_ms", (System.nanoTime() - roundNanos) / 1_000_000);
         } catch (TimeoutException timeout) {
             Violation violation =
@@ -253,6 +257,20 @@ final class ChaosRun implements AutoCloseable {
         if (Replication.of(lab).isSynchronous()) {
             lab.awaitSynchronous(STEADY_STATE_TIMEOUT);
         }
+    }
+
+    private Map<String, Long> unprotectedMillis() throws InterruptedException {
+        return lab.agents().stream().collect(Collectors.toMap(AgentStatus::node, AgentStatus::unprotectedMillis));
+    }
+
+    /** Returns the time that leaders have served alone. An agent that has restarted counts from 0 again. */
+    private long aloneMillisSince(Map<String, Long> before) throws InterruptedException {
+        long sum = 0;
+        for (var now : unprotectedMillis().entrySet()) {
+            long earlier = before.getOrDefault(now.getKey(), 0L);
+            sum += now.getValue() >= earlier ? now.getValue() - earlier : now.getValue();
+        }
+        return sum;
     }
 
     /** A metalogger has no changelog while it downloads the metadata, and a missing file has the time 0. */

@@ -285,8 +285,7 @@ final class InvariantChecker {
         boolean hasTimedOut = waitedNanos / 1_000_000 >= OutageBounds.RECONNECTION_MILLIS;
         boolean keptMaster = observation.leaderHistory().takeovers().isEmpty();
         return ifFits(Permitted.RESET_CONNECTION, true)
-                .or(() -> ifFits(Permitted.SILENT_CONNECTION, hasTimedOut && keptMaster))
-                .or(() -> ifFits(Permitted.HELD_CONNECTION, hasTimedOut));
+                .or(() -> ifFits(Permitted.SILENT_CONNECTION, hasTimedOut && keptMaster));
     }
 
     private void checkIncident(String line) {

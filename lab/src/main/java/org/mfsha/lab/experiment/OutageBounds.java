@@ -241,7 +241,7 @@ final class OutageBounds {
     /** Returns whether the fault lasts long enough for a mount to close its silent connection. */
     static boolean mayOutlastConnection(InjectedFault fault) {
         // TCP doubles its retransmission interval.
-        return Math.max(2 * durationMillis(fault), strictMillis(fault)) >= RECONNECTION_MILLIS;
+        return 2 * durationMillis(fault) >= RECONNECTION_MILLIS;
     }
 
     /**

@@ -67,13 +67,6 @@ enum Permitted {
             "a false error or a stale cache follows when a mount has waited for 9 s, and reconnects to the same master",
             fault -> (fault.kind() == FaultKind.CLIENT_CUT || fault.kind().outage == Outage.PAUSE)
                     && OutageBounds.mayOutlastConnection(fault)),
-    HELD_CONNECTION(
-            DEFECT,
-            "a false error or a stale cache follows when mfsha holds a reply for 9 s, and the same master continues",
-            fault -> (fault.kind().outage == Outage.PAUSE_AND_TAKEOVER
-                            || (fault.replication() == Replication.STRICT
-                                    && fault.kind().role == Topology.Role.STANDBY))
-                    && OutageBounds.mayOutlastConnection(fault)),
     ORPHANED_CHUNK_LOCK(
             MOOSEFS,
             "a write waits 150 s longer, because a reset or a cut has lost the reply that granted a chunk lock",

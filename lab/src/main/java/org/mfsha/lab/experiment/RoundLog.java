@@ -16,7 +16,7 @@ import org.mfsha.lab.system.Json;
  */
 record RoundLog(Path file) {
     private static final List<String> METRICS =
-            List.of("round_ms", "comparisons", "counter_reads", "rows_committed", "rows_lost");
+            List.of("round_ms", "alone_ms", "comparisons", "counter_reads", "rows_committed", "rows_lost");
 
     /** Appends a round, with the settings of its run. */
     void append(Map<String, Object> settings, RoundResult result) throws IOException {

@@ -578,7 +578,7 @@ class InvariantCheckerTest {
         assertThat(violations(FaultKind.CUT_FROM_CLIENTS)).isEmpty();
 
         scenario.takeovers = List.of(takeover(true));
-        assertThat(violations(FaultKind.QUORUM_LOST)).isEmpty();
+        assertThat(violations(FaultKind.QUORUM_LOST)).containsExactly(Rule.NO_FALSE_ERRORS);
         assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_FALSE_ERRORS);
     }
 

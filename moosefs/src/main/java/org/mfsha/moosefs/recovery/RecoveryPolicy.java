@@ -551,20 +551,6 @@ public final class RecoveryPolicy {
         return !phase.isHandingOver() || late.contains(session);
     }
 
-    /** Records that a connection of the session does not pass through the proxy. Its state is then out of date. */
-    public void bypassed(long session) {
-        late.forget(session);
-        resends.forget(session);
-    }
-
-    /** Like {@link #bypassed}, for all sessions that have no connection through the proxy. */
-    public void bypassedByUnknown() {
-        late.sessions()
-                .filter(session -> clients.countOf(session) == 0)
-                .toList()
-                .forEach(this::bypassed);
-    }
-
     /**
      * Returns the sessions that may have buffered appends whose offsets this master does not know. Valid once
      * {@link #isRecovered}. While there are any, the caller must report all appends to {@link #appended}.

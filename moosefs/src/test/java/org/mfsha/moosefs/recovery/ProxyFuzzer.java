@@ -84,7 +84,7 @@ public final class ProxyFuzzer {
         switch (event) {
             case 0 -> scenario.policy.startHandover(scenario.now);
             case 1 -> scenario.policy.appended(session, 1, scenario.now);
-            case 2 -> scenario.policy.bypassed(session);
+            case 2 -> scenario.policy.mountEnded(session, scenario.now);
             default ->
                 assertThat(scenario.policy.absentMounts(scenario.now).mounts())
                         .flatMap(AbsentMounts.Mount::overtakenFiles)

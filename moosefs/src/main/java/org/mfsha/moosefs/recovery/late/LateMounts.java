@@ -95,7 +95,7 @@ public final class LateMounts implements LateMountView {
         forget(client.session());
     }
 
-    /** Forgets a session that is recovered, has unmounted, or is beyond the proxy's reach. */
+    /** Forgets a session that is recovered or has unmounted. */
     public void forget(long session) {
         unrecovered.remove(session);
     }

@@ -104,7 +104,7 @@ public final class Resends {
         return unrecorded.all();
     }
 
-    /** Forgets the recorded changes of a session that has given up, or may have got replies without the proxy. */
+    /** Forgets the recorded changes of a session that has given up. */
     public void forget(long session) {
         recorded.forget(session);
     }

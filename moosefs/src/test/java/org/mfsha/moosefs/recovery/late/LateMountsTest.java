@@ -226,23 +226,6 @@ final class LateMountsTest {
     }
 
     @Test
-    void forgetsASessionThatHasBypassedTheProxy() {
-        policy.bypassed(1);
-
-        assertThat(scenario.reconnect(1).handedOver).isTrue();
-        assertThat(policy.sessionsWithUnknownReservations(scenario.now)).containsExactly(2L);
-    }
-
-    @Test
-    void keepsOnlyTheLentSessionsAfterAnUnknownBypass() {
-        returnLate(1);
-
-        policy.bypassedByUnknown();
-
-        assertThat(policy.sessionsWithUnknownReservations(scenario.now)).containsExactly(1L);
-    }
-
-    @Test
     void nextLeaderInvalidatesAndFailsTheOvertakenWrite() throws IOException {
         appendDirectly();
         scenario.restartWithAbsent(policy.absentMounts(scenario.now));
