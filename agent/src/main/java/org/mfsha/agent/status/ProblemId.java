@@ -251,16 +251,6 @@ public enum ProblemId {
             serve without one, set `SYNCHRONOUS = on` in the leader's `mfsha.cfg`, and run `mfsha reload` there. New
             changes then have no second copy until a standby is back.
             """),
-    SYNCHRONOUS_FAILED(MINOR, SHARED, Guide.PROBLEM_LIST, """
-            `SYNCHRONOUS` is not `off`, but the leader cannot hold replies, and replicates asynchronously. If the
-            leader's host fails, the most recent acknowledged changes are lost. A leader whose interposer is inactive
-            stays asynchronous even if you then set `strict`.
-
-            Usual causes: The leader has the problem [`interposer-inactive`](#interposer-inactive).
-
-            Remedy: If the other candidate's interposer is active, run `mfsha switchover`. Then solve
-            `interposer-inactive` on the former leader.
-            """),
     INTERPOSER_INACTIVE(MINOR, SHARED, Guide.PROBLEM_LIST, """
             The interposer, which is the library that mfsha loads into mfsmaster, does not work with the named node's
             mfsmaster. That node stores every change, but does not take over, because it could lose confirmed changes.
@@ -477,8 +467,7 @@ public enum ProblemId {
             the leader's host, and its own copies would become wrong. mfsha therefore refuses it, and MooseFS treats it
             as absent. The problem ends within a minute of its last attempt.
 
-            If the message states that the chunkserver *is registered*, the refusal has
-            [failed](../internals/rare-cases.md#a-chunkserver-is-reached-through-the-virtual-ip). Stop that chunkserver
+            If the message states that the chunkserver *is registered*, the refusal has failed. Stop that chunkserver
             at once, and [compare the copies](../guide/wrong-data.md).
 
             Usual causes: `CSSERV_LISTEN_HOST` is a virtual IP, or a name that resolves to one. The chunkserver runs on

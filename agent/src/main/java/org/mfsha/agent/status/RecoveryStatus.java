@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param delayedRequests the requests currently waiting in the proxy
  * @param delayedRequestsTotal the requests that the proxy has delayed or retried
  * @param resolvedCreates the resent create requests that the proxy answered with the result of their first execution
- * @param proxyFailure the reason why clients were not, or are no longer, proxied
+ * @param proxyFailure the reason why the proxy has ended, or has closed a client's connection
  * @param appends the effect on appends so far; empty if the leader does not report it
  * @param waitingFor an event without which the recovery cannot end; completes the phrase "waiting for ..."
  * @param paced whether chunk registration is being slowed down so that clients are served first

@@ -55,10 +55,8 @@ import org.mfsha.moosefs.wire.ReplyRecord;
  * that a takeover does not renew the locks of a dead client.
  *
  * <p>Locks: {@code UNLOCK} releases a chunk that was locked for a truncation, or for a write to a file that no session
- * has open. Other write locks stay in force, and the recovery proxy resolves them ({@link InheritedState}). Without the
- * proxy, a write lock is also released if only one session has the file open and no snapshot shares the chunk: that
- * session may have missed the grant and would wait for its own lock. Only chunks whose last entry locked them are
- * unlocked, because an unknown chunk would abort the replay.
+ * has open. Other write locks stay in force, and the recovery proxy resolves them ({@link InheritedState}). Only
+ * chunks whose last entry locked them are unlocked, because an unknown chunk would abort the replay.
  *
  * <p>Chunks: {@code ROLLBACK} and {@code SETVERSION} undo the operations that the previous master logged, but whose
  * commands reached no chunkserver ({@link ChunkOperationCheck}).
