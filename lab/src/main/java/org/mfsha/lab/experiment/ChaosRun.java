@@ -205,7 +205,7 @@ final class ChaosRun implements AutoCloseable {
                     : InvariantChecker.check(
                             observation,
                             replayMillis + coldStartMillis + keepalivedMillis + isolationMillis,
-                            hasSharedLock(round, startedAt),
+                            hasSharedLock(round, startedAt, after),
                             lab.incidents().stream().filter(incidents::add).toList());
             takeovers += faultsAtLeader;
             if (verdict.permitted().containsKey(Permitted.REFUSED_REMOVAL)) {
@@ -282,11 +282,10 @@ final class ChaosRun implements AutoCloseable {
         return round.faults().stream().anyMatch(planned -> planned.kind().cutsAllNodes());
     }
 
-    private boolean hasSharedLock(Round round, Instant since) throws IOException {
-        List<Host> metaloggers = lab.hosts(HostKind.METALOGGER);
-        return !metaloggers.isEmpty()
-                && OrphanedLocks.hasSharedLock(
-                        metaloggers.getFirst().var("mfs"), since.getEpochSecond() - 1, cutsAllNodes(round));
+    /** Reads the leader's changelog, because a metalogger can delete its own after a takeover. */
+    private static boolean hasSharedLock(Round round, Instant since, Topology after) throws IOException {
+        Path replicas = after.host(Role.LEADER).var("mfsha").resolve("replicas");
+        return OrphanedLocks.hasSharedLock(replicas, since.getEpochSecond() - 1, cutsAllNodes(round));
     }
 
     private String describe(List<PlannedFault> faults, Topology topology) throws IOException {

@@ -2,12 +2,12 @@ package org.mfsha.lab.experiment;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -35,7 +35,7 @@ final class OrphanedLocks {
     /**
      * Returns the inodes of the files with an orphaned chunk lock.
      *
-     * @param directory the data directory of a metalogger
+     * @param directory the data directory of a metalogger, or the parent of an mfsmaster's
      * @param sinceEpochSeconds locks that were taken earlier are ignored
      */
     static Set<Long> inodes(Path directory, long sinceEpochSeconds) throws IOException {
@@ -87,7 +87,9 @@ final class OrphanedLocks {
     private static Collection<Matcher> entries(Path directory, long sinceEpochSeconds) throws IOException {
         SortedMap<Long, Matcher> entries = new TreeMap<>();
         // After a gap, the metalogger of MooseFS 3 has the earlier entries only in its downloads, changelog_ml_back.
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "changelog_ml*.mfs")) {
+        try (Stream<Path> tree = Files.walk(directory, 2)) {
+            List<Path> files = tree.filter(file -> file.getFileName().toString().matches("changelog.*\\.mfs"))
+                    .toList();
             for (Path file : files) {
                 try (Stream<String> lines = Files.lines(file, StandardCharsets.ISO_8859_1)) {
                     lines.map(ENTRY::matcher)
