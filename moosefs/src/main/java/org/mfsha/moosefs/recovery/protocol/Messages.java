@@ -148,6 +148,11 @@ public final class Messages {
         return u32(request, request.type() == WRITE_CHUNK_END ? 12 : 4);
     }
 
+    /** Returns whether a SNAPSHOT has the source 0, so that it can only remove one (filesystem.c, fs_univ_snapshot). */
+    public static boolean removesSnapshot(Packet request) {
+        return request.payload().length >= 8 && u32(request, 4) == 0;
+    }
+
     /** Returns whether the request has one of the lengths for which the accessors of this class are defined. */
     public static boolean isWellFormed(Packet request) {
         int length = request.payload().length;

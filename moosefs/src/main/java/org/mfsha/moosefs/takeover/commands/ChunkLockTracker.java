@@ -146,7 +146,8 @@ public final class ChunkLockTracker implements Tracker {
             case DELETE -> remove(entry.number(0));
             case ROLL_BACK -> remove(entry.number(3));
             case SHARE -> {
-                if (!reservesInodes) {
+                // The removal of a snapshot has the source 0 (filesystem.c, fs_univ_snapshot; 3.0.117 and 4.59.2).
+                if (!reservesInodes && entry.number(0) != 0) {
                     markShared(unshared);
                 }
             }

@@ -2,6 +2,7 @@ package org.mfsha.moosefs.recovery.handover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mfsha.moosefs.recovery.ClientPackets.chunkLocationReply;
+import static org.mfsha.moosefs.recovery.ClientPackets.onSourceAndName;
 import static org.mfsha.moosefs.recovery.ClientPackets.other;
 import static org.mfsha.moosefs.recovery.ClientPackets.status;
 import static org.mfsha.moosefs.recovery.ClientPackets.truncate;
@@ -81,7 +82,7 @@ final class HandoverTest {
     @Test
     void awaitsEveryReplyWithAMessageIdOfTheProxy() {
         scenario.registration(FINISHED);
-        mount.assertForwarded(other(468, 1));
+        mount.assertForwarded(onSourceAndName(468, 1, FILE, "copy"));
         mount.clientSends(ClientPackets.read(2, FILE));
         scenario.advance(500);
         assertThat(mount.toMaster).hasSize(2);

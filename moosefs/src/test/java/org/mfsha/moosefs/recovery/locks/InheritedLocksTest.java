@@ -2,6 +2,7 @@ package org.mfsha.moosefs.recovery.locks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mfsha.moosefs.recovery.ClientPackets.chunkLocationReply;
+import static org.mfsha.moosefs.recovery.ClientPackets.onSourceAndName;
 import static org.mfsha.moosefs.recovery.ClientPackets.other;
 import static org.mfsha.moosefs.recovery.ClientPackets.read;
 import static org.mfsha.moosefs.recovery.ClientPackets.reserve;
@@ -186,7 +187,7 @@ final class InheritedLocksTest {
     @ValueSource(ints = {468, 438})
     void forwardsSnapshotIfNoWriteWaitsAndNoLongerFencesTheOwner(int snapshot) {
         scenario.advance(3_000);
-        second.assertForwarded(other(snapshot, 1));
+        second.assertForwarded(onSourceAndName(snapshot, 1, FILE, "copy"));
         second.assertDelivered(status(snapshot, 1, 0));
         second.assertDelayed(write(1, FILE));
         scenario.advance(60_000);
@@ -199,9 +200,21 @@ final class InheritedLocksTest {
     }
 
     @Test
+    void takesLockOverAfterTheRemovalOfASnapshot() {
+        scenario.advance(3_000);
+        second.assertForwarded(onSourceAndName(468, 1, 0, "copy"));
+        second.assertDelivered(status(468, 1, 0));
+
+        second.clientSends(write(1, FILE));
+        scenario.advance(10_000);
+
+        second.assertMasterReceived(write(1, FILE, CONTINUEOP));
+    }
+
+    @Test
     void forwardsOwnersContinuedWriteEvenAfterSnapshot() {
         scenario.advance(3_000);
-        second.assertForwarded(other(468, 1));
+        second.assertForwarded(onSourceAndName(468, 1, FILE, "copy"));
 
         first.assertForwarded(write(1, FILE, CONTINUEOP));
     }
@@ -252,7 +265,7 @@ final class InheritedLocksTest {
     void repeatsAReadThroughASnapshotAndDeliversOnlyTheFirstReply() {
         int substitute = Integer.MIN_VALUE;
         scenario.advance(3_000);
-        second.assertForwarded(other(468, 2));
+        second.assertForwarded(onSourceAndName(468, 2, FILE, "copy"));
         second.clientSends(read(1, FILE + 1));
         second.assertMasterReceived(read(substitute, FILE + 1));
 
@@ -327,21 +340,21 @@ final class InheritedLocksTest {
         first.assertMasterReceived(write(1, FILE, CONTINUEOP));
         first.masterSends(status(Messages.WRITE_CHUNK, 1, 45)); // EAGAIN, because the chunk is not registered yet
 
-        second.assertDelayed(other(468, 1));
+        second.assertDelayed(onSourceAndName(468, 1, FILE, "copy"));
         scenario.advance(200);
         first.assertMasterReceived(write(1, FILE, CONTINUEOP));
         first.masterSends(chunkLocationReply(Messages.WRITE_CHUNK, 1, CHUNK, 2));
         scenario.advance(0);
 
-        second.assertMasterReceived(other(468, 1));
+        second.assertMasterReceived(onSourceAndName(468, 1, FILE, "copy"));
     }
 
     @Test
     void snapshotWaitsForResentWritesOnlyUntilTheMountsHaveHadTimeToReconnect() {
-        second.assertDelayed(other(468, 1));
+        second.assertDelayed(onSourceAndName(468, 1, FILE, "copy"));
 
         scenario.advance(3_000);
 
-        second.assertMasterReceived(other(468, 1));
+        second.assertMasterReceived(onSourceAndName(468, 1, FILE, "copy"));
     }
 }
