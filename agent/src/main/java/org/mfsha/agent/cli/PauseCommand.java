@@ -11,8 +11,9 @@ import picocli.CommandLine.Option;
                 + "other nodes or the network between them fail. No takeover happens during the pause, even "
                 + "if the leader's mfsmaster or host fails. Do not restart the leader's agent during a "
                 + "pause, because that also stops its mfsmaster. The pause expires automatically. If the "
-                + "leader is still partitioned from the other nodes then, its changes since the partition "
-                + "are lost, and its clients must be remounted.")
+                + "leader is still partitioned from the other nodes then, the file system stops until it "
+                + "reaches them again. With SYNCHRONOUS = off, a standby takes over instead, and the changes "
+                + "since the partition are lost.")
 final class PauseCommand extends SimpleCommand<Api.Pause> {
     @Option(
             names = "--for",
