@@ -24,6 +24,25 @@ class TcpConnectionsIT extends ConnectionFixture {
     }
 
     @Test
+    void countsDataAsAcknowledgedOnlyWhenThePeerHasReceivedIt() throws Exception {
+        var local = new InetSocketAddress(virtualIp, PORT);
+        accepted.getOutputStream().write(new byte[100]);
+        await().untilAsserted(() -> assertThat(onServer(() -> TcpConnections.deliveries(local)))
+                .containsExactly(new TcpConnections.Delivery(peer(), 100, 100, false)));
+        onServer(() -> {
+            Nft.apply("table ip fault { chain in { type filter hook input priority 0; policy drop; }; }\n");
+            return true;
+        });
+
+        accepted.getOutputStream().write(new byte[20]);
+
+        assertThat(onServer(() -> TcpConnections.deliveries(local)))
+                .containsExactly(new TcpConnections.Delivery(peer(), 120, 100, false));
+        assertThat(onServer(() -> TcpConnections.deliveries(new InetSocketAddress(virtualIp, 9420))))
+                .isEmpty();
+    }
+
+    @Test
     void changeTokenChangesWhenConnectionCloses() throws Exception {
         String before = onServer(TcpConnections::changeToken);
         assertThat(onServer(TcpConnections::changeToken)).isEqualTo(before);
