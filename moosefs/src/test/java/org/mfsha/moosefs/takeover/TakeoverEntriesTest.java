@@ -331,7 +331,10 @@ class TakeoverEntriesTest {
     @Test
     void removalOfASnapshotSharesNoLockedChunk() throws Exception {
         TakeoverEntries planner = plannerAfter(
-                Map.of(), "995|ACQUIRE(1,5)", "995|WRITE(5,0,1,1):77", "996|SNAPSHOT(0,1,n,128,0,0,[0],18):9,1,0,0,0,0");
+                Map.of(),
+                "995|ACQUIRE(1,5)",
+                "995|WRITE(5,0,1,1):77",
+                "996|SNAPSHOT(0,1,n,128,0,0,[0],18):9,1,0,0,0,0");
 
         assertThat(plan(planner).inherited().writes())
                 .extracting(OpenWrite::shared)

@@ -124,7 +124,8 @@ public final class ChunkLocks implements LockView {
     }
 
     private static boolean sharesChunks(Request request) {
-        return (request.type() == Messages.SNAPSHOT && !Messages.removesSnapshot(request.packet())) || request.type() == Messages.APPEND_SLICE;
+        return (request.type() == Messages.SNAPSHOT && !Messages.removesSnapshot(request.packet()))
+                || request.type() == Messages.APPEND_SLICE;
     }
 
     private boolean admitsSnapshot(long now) {
