@@ -69,11 +69,9 @@ nav:
   - Internals:
       - Design:
           - ARCHITECTURE.md
-          - docs/internals/protocol.md
-          - docs/internals/safety.md
+          - docs/internals/election.md
           - docs/internals/recovery.md
           - docs/internals/rare-cases.md
-          - docs/internals/power-failures.md
           - docs/internals/synthetic-messages.md
           - docs/internals/interposer.md
           - native/README.md
@@ -81,4 +79,3 @@ nav:
       - Development:
           - CONTRIBUTING.md
           - docs/internals/testing.md
-          - docs/internals/lab.md

@@ -216,7 +216,7 @@ public enum ProblemId {
             takeover, clients may lose their open files, or wait for up to two minutes. With too many file locks, the
             replica may have to be rebuilt.
 
-            Usual causes: Clients hold a [very large number](../internals/safety.md#memory-budget) of open files,
+            Usual causes: Clients hold a [very large number](../internals/rare-cases.md#memory-budget) of open files,
             sessions or locks, or MooseFS is newer than mfsha.
 
             Remedy: If the message names a newer MooseFS, upgrade mfsha. Otherwise find the client with the most open
@@ -454,7 +454,8 @@ public enum ProblemId {
             """),
     COPIES_UNVERIFIED(MINOR, SHARED, Guide.PROBLEM_LIST, """
             The named chunkservers may have lost power, and the leader could not [compare their recently written
-            copies](../internals/power-failures.md) with others. Reads from them can return old data.
+            copies](../internals/recovery.md#copies-after-a-power-failure) with others. Reads from them can return old
+            data.
 
             Usual causes: Another chunkserver is down too, or a firewall keeps the leader from port 9422 on a
             chunkserver.

@@ -8,7 +8,7 @@ import java.util.List;
  * survive.
  *
  * <p>mfsmaster replies to a client before it sends the entry to any other node (see S6 in
- * docs/internals/safety.md). The durability of an entry therefore depends on which standbys were replicating when
+ * docs/internals/election.md). The durability of an entry therefore depends on which standbys were replicating when
  * it was acknowledged.
  */
 final class Ledger {

@@ -5,7 +5,7 @@ package org.mfsha.lab.load;
  * the previous verification may be the cause, so the two times of the anomaly span that interval.
  */
 public record Finding(Kind kind, Anomaly anomaly) {
-    /** The kinds of findings. Those that plain MooseFS has too are only counted (docs/internals/lab.md). */
+    /** The kinds of findings. Those that plain MooseFS has too are only counted (docs/internals/testing.md). */
     public enum Kind {
         /** A mount returned wrong data or a wrong size for a file that only it has changed, or for its snapshot. */
         WRONG_READS(true),

@@ -25,7 +25,7 @@ import org.mfsha.moosefs.takeover.replay.CheckpointRepair;
 import org.mfsha.moosefs.takeover.replay.ReplayFilter;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
 
-/** Checks the memory budget of docs/internals/safety.md in a JVM with the agent's heap. */
+/** Checks the memory budget of docs/internals/rare-cases.md in a JVM with the agent's heap. */
 class HeapBudgetTest {
     private static final int OPEN_FILES = 5_000_000;
     private static final int MOUNTS = 1_000;

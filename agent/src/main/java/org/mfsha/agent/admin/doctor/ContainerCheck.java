@@ -11,8 +11,8 @@ import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 
 /**
- * Checks for a CPU quota, with which the kernel can stall the guard together with mfsmaster. See "Containers" in
- * docs/internals/safety.md.
+ * Checks for a CPU quota, with which the kernel can stall the guard together with mfsmaster. See "Enforcement of the
+ * lease" in docs/internals/election.md.
  *
  * @param quota the file that sets a CPU quota for the container, if there is one
  */

@@ -20,7 +20,7 @@ import org.mfsha.moosefs.takeover.tracking.TolerantReader;
  * pairs, and uses 5 to 6 bytes per pair while it grows. Not thread-safe.
  */
 public final class OpenInodes implements InheritedState.OpenFiles {
-    /** Sufficient for five million open files; see the memory budget in docs/internals/safety.md. */
+    /** Sufficient for five million open files; see the memory budget in docs/internals/rare-cases.md. */
     private static final long MAX_BYTES = 32 << 20;
 
     /** A session has several tables, because a table exists twice while it is resized. A power of two. */
