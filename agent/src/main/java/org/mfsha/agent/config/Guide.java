@@ -17,7 +17,7 @@ public enum Guide {
     LOST_CHANGES("guide/damaged-files.md", "Find lost changes"),
     MONITOR("guide/monitoring.md", "Set up alerts"),
     MOOSEFS_MONITORING("guide/monitoring.md", "What MooseFS's own monitoring shows"),
-    MOVE_SERVICE("guide/move-service.md"),
+    MOVE_SERVICE("guide/troubleshooting.md", "Move a service from a failed host"),
     NETWORKS("guide/networks.md", "Redundant networks"),
     NO_LEADER("guide/no-leader.md"),
     PAUSE("guide/maintenance.md", "Pause failover during network work"),
@@ -28,7 +28,7 @@ public enum Guide {
     REBOOT("guide/maintenance.md", "Reboot a host"),
     REPAIR_STANDBY("guide/troubleshooting.md", "A standby is not ready"),
     REPLACE_HOST("guide/nodes.md", "Replace a host"),
-    REPORT_A_BUG("guide/report-a-bug.md"),
+    REPORT_A_BUG("guide/troubleshooting.md", "Read the logs, and report a bug"),
     SECOND_SITE("guide/second-site.md"),
     SETUP("guide/setup.md"),
     SETUP_WITHOUT_SSH("guide/setup.md", "Set up a cluster without ssh"),
@@ -36,7 +36,7 @@ public enum Guide {
     START_AT_BOOT("guide/setup.md", "Make mounts and services wait for a leader"),
     UNREADABLE_FILE("guide/damaged-files.md", "A file is unreadable"),
     UPGRADE("guide/upgrade.md"),
-    WRONG_DATA("guide/wrong-data.md");
+    WRONG_DATA("guide/damaged-files.md", "A file returns old data or zeros");
 
     private final String file;
     private final String section;

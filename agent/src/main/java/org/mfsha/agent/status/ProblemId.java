@@ -469,7 +469,7 @@ public enum ProblemId {
             as absent. The problem ends within a minute of its last attempt.
 
             If the message states that the chunkserver *is registered*, the refusal has failed. Stop that chunkserver
-            at once, and [compare the copies](../guide/wrong-data.md).
+            at once, and [compare the copies](../guide/damaged-files.md#a-file-returns-old-data-or-zeros).
 
             Usual causes: `CSSERV_LISTEN_HOST` is a virtual IP, or a name that resolves to one. The chunkserver runs on
             the leader, and lacks [`BIND_HOST`](../guide/networks.md#candidates-behind-routers). `REMAP_BITS` translates
@@ -477,7 +477,7 @@ public enum ProblemId {
 
             Remedy: Set `CSSERV_LISTEN_HOST = *` in its `mfschunkserver.cfg`, and restart it; a reload is not enough.
             `mfsha doctor` on a candidate names the line. If the chunkserver has run with that setting while mfsha did
-            not refuse it, [compare the copies](../guide/wrong-data.md).
+            not refuse it, [compare the copies](../guide/damaged-files.md#a-file-returns-old-data-or-zeros).
             """),
     CHUNKSERVERS_DISCONNECTED(MINOR, SHARED, Guide.HOST_DOWN, """
             The named chunkservers are not connected, or have no working disk. The problem is listed at once if chunks
@@ -600,8 +600,8 @@ public enum ProblemId {
             Usual causes: A host has failed, or has lost its network. A host without an agent has rebooted, or its
             mfsmount was killed.
 
-            Remedy: If the host is off, [evict it](../guide/move-service.md). If it is only cut off, restore its
-            network.
+            Remedy: If the host is off, [evict it](../guide/troubleshooting.md#move-a-service-from-a-failed-host).
+            If it is only cut off, restore its network.
             """),
     EVICTED_MOUNT_RETURNED(MINOR, SHARED, Guide.MOVE_SERVICE, """
             A mount tries to reconnect after `mfsha evict` has released its locks. Its programs are still running, and

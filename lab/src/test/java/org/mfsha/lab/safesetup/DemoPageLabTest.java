@@ -12,7 +12,7 @@ import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.TestLabs;
 
 /**
- * Runs the lab commands of docs/guide/demo.md in the source checkout, as a new user would.
+ * Runs the lab commands of docs/guide/quick-start.md in the source checkout, as a new user would.
  */
 @Tag("long")
 @RequiresLab
@@ -34,7 +34,7 @@ class DemoPageLabTest {
 
     @Test
     void commandsCreateAndRemoveDemoCluster() throws Exception {
-        List<Step> steps = GuideDocument.read("docs/guide/demo.md").blocks().stream()
+        List<Step> steps = GuideDocument.read("docs/guide/quick-start.md").blocks().stream()
                 .flatMap(block -> block.steps(List.of()).stream())
                 .filter(step -> step.hosts().contains(CodeBlock.CHECKOUT) && !step.isMakeTarget())
                 .toList();

@@ -59,7 +59,7 @@ class GuideLabTest {
             HOST_DOWN,
             ROLL_BACK,
             REPLACE_HOST,
-            page("report-a-bug"));
+            page("troubleshooting").chapter("Read the logs, and report a bug"));
 
     private static final GuideDocument QUICK_START = GuideDocument.quickStartWithWitness();
     private static final GuideDocument OPTIONS = GuideDocument.quickStartWithWitness("docs/guide/setup.md");
@@ -230,8 +230,8 @@ class GuideLabTest {
         String awaitCopies = "until mfscheckfile /mnt/mfs/%s | grep -E '2 (full )?copies'; do sleep 0.2; done";
         shell("w1", awaitCopies.formatted("overwritten"));
 
-        run(runner, page("wrong-data"), "Find copies that differ");
-        run(runner, page("wrong-data"), "Replace the wrong copies");
+        run(runner, page("damaged-files"), "Find copies that differ");
+        run(runner, page("damaged-files"), "Replace the wrong copies");
 
         shell("w1", awaitCopies.formatted("earlier"));
         assertThat(shell("m2", "ls /root/wrong-copies").lines()).hasSize(1);
@@ -253,7 +253,7 @@ class GuideLabTest {
 
         run(runner, page("no-leader"), "There is no leader");
         run(runner, page("no-leader"), "Force a failover");
-        run(runner, page("move-service"), "Move a service from a failed host");
+        run(runner, page("troubleshooting"), "Move a service from a failed host");
 
         assertMountServes("existing");
     }
