@@ -40,6 +40,7 @@ final class InvariantChecker {
     private static final List<String> LOST_INODE_ERRORS = List.of(
             "FileAlreadyExistsException",
             "NoSuchFileException",
+            "No such file or directory",
             "Stale file handle",
             "Bad file descriptor",
             "DirectoryNotEmptyException");

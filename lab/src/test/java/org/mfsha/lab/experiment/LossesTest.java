@@ -48,6 +48,16 @@ class LossesTest {
     }
 
     @Test
+    void recognizesTheSameErrnoFromANativeCall() {
+        List<String> notFound = List.of("READ d/f: org.mfsha.linux.LinuxException: open: No such file or directory");
+        List<Anomaly> lost = List.of(missing(CREATE, 3));
+        assertThat(result(FaultKind.HOST_LOST, notFound, lost, List.of()).violations())
+                .isEmpty();
+        assertThat(result(FaultKind.HOST_LOST, notFound, List.of(), List.of()).violations())
+                .isNotEmpty();
+    }
+
+    @Test
     void permitsErrorOnlyIfCausedByPermittedLoss() {
         List<String> notFound = List.of("UNLINK d/f: java.nio.file.NoSuchFileException: d/f");
         List<Anomaly> lost = List.of(missing(CREATE, 3));
