@@ -1,6 +1,5 @@
 package org.mfsha.moosefs.recovery.caches;
 
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -33,7 +32,7 @@ final class BlockedReaders {
     private static final int MAX_OPENED = 4_096;
 
     /** Mounts reconnect at almost the same time. A later one is probably dead, and must not prolong the pause. */
-    private static final long RECONNECTION_TIME = Duration.ofMillis(700).toNanos();
+    private static final long RECONNECTION_TIME = Sessions.RESEND_WINDOW;
 
     private enum Reader {
         BLOCKED

@@ -14,8 +14,8 @@ import org.mfsha.moosefs.wire.MooseConstants;
  * {@link MooseConstants#RETRY_STEP}.
  */
 public final class Sessions {
-    /** Covers the third attempt, which occurs when takeovers follow each other. */
-    private static final long RESEND_WINDOW =
+    /** In nanoseconds. Covers the third attempt, which occurs when takeovers follow each other. */
+    public static final long RESEND_WINDOW =
             MooseConstants.RETRY_STEP.multipliedBy(2).plusMillis(100).toNanos();
 
     private static final long RECONNECT_TIMEOUT = MooseConstants.RECONNECT_TIMEOUT.toNanos();
