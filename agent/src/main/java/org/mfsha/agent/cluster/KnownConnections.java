@@ -101,6 +101,18 @@ public final class KnownConnections {
                 .findAny();
     }
 
+    /** Returns the start of the {@link #outage} on the {@link BootClock}. */
+    synchronized OptionalLong lastServedNanos() {
+        return lastServedNanos;
+    }
+
+    /** Records the start of the {@link #outage} that an earlier agent has stored. Ignores a time in the future. */
+    synchronized void servedAt(long nanos) {
+        if (lastServedNanos.isEmpty() && nanos <= BootClock.nanos()) {
+            lastServedNanos = OptionalLong.of(nanos);
+        }
+    }
+
     /**
      * Splits a list of connections into messages that each fit into a datagram.
      *

@@ -23,6 +23,7 @@ import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.EvictionStore;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.LastServedFile;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.MessageDispatcher;
 import org.mfsha.agent.cluster.Network;
@@ -47,6 +48,7 @@ import org.mfsha.agent.role.LeaderController;
 import org.mfsha.agent.role.ReplicaController;
 import org.mfsha.agent.status.ProblemRegistry;
 import org.mfsha.agent.status.Role;
+import org.mfsha.agent.storage.BootId;
 import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.agent.storage.ElectionSettingsFile;
 import org.mfsha.agent.storage.IncarnationNumber;
@@ -281,6 +283,11 @@ public final class Agent implements AutoCloseable {
 
     private void run() throws IOException, InterruptedException {
         Thread.setDefaultUncaughtExceptionHandler(failures);
+        if (config.cluster().self().kind().hasReplica()) {
+            var lastServed = new LastServedFile(config.local().dataPath(), BootId.read(), connections);
+            lastServed.load();
+            Workers.startPeriodic("last-served", LastServedFile.INTERVAL, failed, lastServed::save);
+        }
         node.start(operations.router()::executeForwarded);
         inSyncWriter.start(stored -> cluster.events().post(new Event.InSyncStored(stored)));
         core.start();

@@ -81,6 +81,7 @@ public final class CommandsPage {
                         "the sessions of this host's mounts, which are removed after its next boot")
                 .item("DATA_PATH/evicted-sessions", "the removed sessions, whose mounts are refused if they return")
                 .item("DATA_PATH/metaloggers", "the metaloggers' connections, which the next leader resets")
+                .item("DATA_PATH/last-served", "when a leader last served, which shortens the recovery after a restart")
                 .item("DATA_PATH/final-position", "the end of the changelog when the agent last stopped as the leader")
                 .item("/etc/mfs/mfsha.awaiting-adoption", "lets a plain mfsmaster start until `mfsha adopt`")
                 .item("DATA_PATH/setup-changes", "the changes of the setup that `mfsha leave` undoes")
