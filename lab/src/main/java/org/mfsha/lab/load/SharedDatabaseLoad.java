@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
@@ -30,6 +31,12 @@ final class SharedDatabaseLoad extends Load {
 
     /** Longer than any wait that a fault may cause, so that a busy database is no error. */
     private static final Duration BUSY_TIMEOUT = Duration.ofMinutes(10);
+
+    /**
+     * After this time, a writer starts without its turn, as an independent program would. If a power cut has lost its
+     * unlock, the other writer waits until this one has ended another transaction. Longer than any wait in a recovery.
+     */
+    private static final Duration TURN_TIMEOUT = Duration.ofSeconds(100);
 
     private static final String ROW = "row ";
 
@@ -108,12 +115,23 @@ final class SharedDatabaseLoad extends Load {
                 transact();
                 return;
             }
-            turn.lock(); // The other writer's operation has the same time limits as this one.
+            boolean hasTurn = awaitTurn();
             try {
                 transact();
                 LockSupport.parkNanos(commitGap.toNanos());
             } finally {
-                turn.unlock();
+                if (hasTurn) {
+                    turn.unlock();
+                }
+            }
+        }
+
+        private boolean awaitTurn() {
+            try {
+                return turn.tryLock(TURN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            } catch (InterruptedException _) {
+                Thread.currentThread().interrupt();
+                return false;
             }
         }
 
