@@ -17,5 +17,15 @@
  *   <li>{@link org.mfsha.agent.crypto}: their encryption and authentication.
  *   <li>{@link org.mfsha.agent.status}: the cluster status, as records, text and JSON.
  * </ul>
+ *
+ * <p><b>A node's report is fetched over TCP, but the state of a pause and the fingerprint of the newest key are
+ * datagrams,</b> because {@code resume} and the rotation of keys act on them. An unchanged report is fetched every 15
+ * seconds, which reveals a newly blocked port.
+ *
+ * <p><b>The record of deletions has its own protocol, outside {@code core}</b> ({@code DeletionProtocol}). It cannot
+ * travel with the changelog, because the deletion of a copy has no changelog entry, and witnesses receive no changelog.
+ * The protocol takes only the lease from the election, and influences none of its decisions. Its entries are a type of
+ * {@code moosefs}, on which {@code core} must not depend. It therefore stays in {@code agent}, and has its own
+ * simulation.
  */
 package org.mfsha.agent.cluster;

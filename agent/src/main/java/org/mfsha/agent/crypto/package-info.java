@@ -21,5 +21,12 @@
  *
  * <p><b>Limitations.</b> There is no forward secrecy: an attacker who obtains the key file can decrypt recorded
  * traffic. There is no per-node identity: any node can impersonate any other.
+ *
+ * <p><b>During a key rotation, a node chooses the key for each peer.</b> The usual steps (add, switch, remove) split
+ * the cluster if one node skips one. The agents do not distribute the new key, because an attacker with the old key
+ * could read it.
+ *
+ * <p><b>The format of the encryption is independent of the messages.</b> An agent can therefore recognize and report a
+ * node whose release has incompatible messages.
  */
 package org.mfsha.agent.crypto;

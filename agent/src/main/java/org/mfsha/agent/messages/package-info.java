@@ -13,5 +13,10 @@
  *
  * <p>{@code CompatibilityTest} fails after any other change to the components of an existing message. A datagram must
  * fit into 1,200 bytes, which {@code DatagramSizeTest} checks.
+ *
+ * <p><b>The encoding is CBOR, without the names of the fields.</b> The longest message is a voter's reply in an
+ * election, with up to 48 epochs and the membership. It must fit into 1,200 bytes. With names, it is too long, even
+ * when compressed. The price is that a new field must be the last of its record, which {@code CompatibilityTest}
+ * checks.
  */
 package org.mfsha.agent.messages;

@@ -22,5 +22,8 @@
  *
  * <p>Until it has decrypted the client's READY record, the server reads and allocates at most 117 bytes, and waits at
  * most two seconds. A stream that ends without END or ERROR is truncated, and the receiver treats it as an error.
+ *
+ * <p><b>Every datagram is sent over every network</b>, and the receiver drops the duplicates. Lease renewals therefore
+ * never have to switch networks, and the core contains no network logic.
  */
 package org.mfsha.agent.transport;

@@ -28,5 +28,9 @@
  * <p>The failover manager's health check fails after a refused promotion, after the loss of mfsmaster, and while a node
  * has the virtual IP without serving. The failover manager then chooses another node. A late, lost or duplicate hook
  * call therefore never leaves the virtual IP on a node that does not serve.
+ *
+ * <p><b>A later epoch does not win automatically.</b> Suppose that a host was off for weeks, and boots before its
+ * switch port is up. Its failover manager promotes it, so it serves outdated metadata in the highest epoch. It
+ * therefore resigns when it finds a master that is a thousand entries ahead.
  */
 package org.mfsha.core.external;

@@ -14,5 +14,14 @@
  * {@code HostChecks.collectCandidateChecks} if it does not apply to witnesses. Give each finding a row in
  * {@link org.mfsha.agent.status.ProblemId}, and an example in the test class {@code FindingExamples}, from
  * which the reference documentation is generated.
+ *
+ * <p><b>The doctor names the edit for a mount at boot, and mfsha does not make it.</b> A systemd generator could make
+ * all mounts wait for a leader. But without {@code nofail}, a waiting mount blocks the logins of ordinary users during
+ * an outage. With {@code nofail}, services start before the mount at every boot, and write to the local disk. Only the
+ * operator knows all of these services.
+ *
+ * <p><b>Only the doctor's lasting notes and three of its warnings can be silenced.</b> They describe choices of the
+ * site. The other IDs cover faults, often with several causes, so silencing one cause would hide the next. A wrong
+ * entry is a warning, because it must not keep an agent from starting.
  */
 package org.mfsha.agent.admin.doctor;

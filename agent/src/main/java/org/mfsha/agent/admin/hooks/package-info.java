@@ -11,5 +11,10 @@
  * <p>{@link org.mfsha.agent.admin.hooks.HookFiles} finds the hook files and rejects unsafe ones.
  * {@link org.mfsha.agent.admin.hooks.HookRun} runs one hook as an ordinary process, without the agent's process
  * protections. {@link org.mfsha.agent.admin.hooks.HookRunner} tracks failed hooks and retries them.
+ *
+ * <p><b>Hooks receive the current state, not every event.</b> A queue of events would have to drop some when a hook is
+ * slow, and a host that crashes never delivers its last event.
+ *
+ * <p><b>A hook can veto only a planned switchover or maintenance mode.</b> Delaying a takeover would cause outages.
  */
 package org.mfsha.agent.admin.hooks;

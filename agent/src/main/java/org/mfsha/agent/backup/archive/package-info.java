@@ -52,5 +52,11 @@
  *
  * <p>An entry is archived no earlier than one poll after it was first seen, because a standby may receive the first
  * entries of an epoch shortly before it learns of that epoch.
+ *
+ * <p><b>Not every checkpoint is archived.</b> A node gets a new one each time that it rejoins the cluster. Archiving
+ * all of them would fill the disk just when the cluster is unstable.
+ *
+ * <p><b>A time does not denote the last entry up to that time.</b> A takeover appends entries with past timestamps, so
+ * such a restore could include the mistake that it is meant to undo.
  */
 package org.mfsha.agent.backup.archive;

@@ -15,5 +15,11 @@
  * <p>MooseFS 3.0.117 saves its metadata only on the hour (metadata.c, meta_dostoreall), and no signal or request
  * triggers a save. With that version, the replica is compared with the leader's latest checkpoint. If there is no
  * suitable checkpoint, the verification is skipped and the reason is reported.
+ *
+ * <p>Verification is needed because mfsmaster does not detect a corrupted entry or a replay defect. The package
+ * {@code org.mfsha.moosefs.compare} lists what may differ. Nodes with different MooseFS versions are not compared.
+ *
+ * <p><b>A replica that fails verification is not used even as a last resort.</b> It is quarantined with the files
+ * archived from it. The leader's metadata is authoritative, because clients have acted on its replies.
  */
 package org.mfsha.agent.backup.verify;

@@ -5,5 +5,8 @@
  * {@link org.mfsha.agent.serving.changelog.LeaderLog}, and {@link org.mfsha.agent.serving.changelog.DiskReserve}
  * preallocates disk space for them. {@link org.mfsha.agent.serving.changelog.Salvage} copies the last entries of an
  * mfsmaster that has stopped.
+ *
+ * <p><b>The leader keeps its own copy of the changelog.</b> mfsmaster renames and deletes its files by the hour. The
+ * leader log keeps all entries until the archive has them.
  */
 package org.mfsha.agent.serving.changelog;

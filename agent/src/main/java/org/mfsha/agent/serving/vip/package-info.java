@@ -5,5 +5,8 @@
  *
  * <p>{@link org.mfsha.agent.serving.vip.VirtualIp} lists the parts. Each part that uses the kernel is an interface, so
  * that tests can replace it, and a class named {@code Host...} implements it.
+ *
+ * <p><b>The firewall hides the exit of mfsmaster from clients</b> ({@code SUPPRESS_CLOSE}). They would otherwise
+ * reconnect before there is a new master, be refused, and sleep for two seconds ({@code mastercomm.c}).
  */
 package org.mfsha.agent.serving.vip;

@@ -11,5 +11,11 @@
  *   <li>{@code OvertakenWrites} fails such a write if another mount has appended without waiting for it.
  *   <li>{@code RestoredReservations} hides a side effect of a switchover, which copies the reservations.
  * </ul>
+ *
+ * <p><b>The interposer reports appends while a mount is absent.</b> Without the reports, the proxy would have to fail a
+ * late mount's buffered writes to every shared file, even for programs that lock correctly.
+ *
+ * <p><b>A switchover reads the append reservations only when it can no longer be cancelled</b>, because each query
+ * leaves state in mfsmaster.
  */
 package org.mfsha.moosefs.recovery.appends;
