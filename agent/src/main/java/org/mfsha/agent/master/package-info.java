@@ -18,5 +18,21 @@
  *
  * <p><b>mfsmaster validates its own configuration</b> ({@code ConfigValidator}), because a second parser would differ
  * from MooseFS's.
+ *
+ * <p><b>A reload is a safe way to change one setting of mfsmaster</b>, because its other work depends only on files
+ * that the agent has written. This was checked for each function that 3.0.117 and 4.59.2 pass to
+ * {@code main_reload_register}:
+ *
+ * <ul>
+ *   <li>It reads the exports, and disconnects the clients if their checksum has changed: The copy has only numbers, and
+ *       changes only with the configuration or when an account gets its first ID.
+ *   <li>It resolves a listen address that has changed: The agent sets all hosts and ports to numbers or {@code *}.
+ *   <li>It reads the topology and the IP map: They are copies in {@code DATA_PATH/run}, and mfsmaster looks up no name
+ *       in them.
+ *   <li>It reads all other settings again: An unchanged value has no effect. mfsmaster reopens no log, and does not
+ *       restart its background writer.
+ * </ul>
+ *
+ * <p>A reload can still fail to open a file (docs/internals/rare-cases.md).
  */
 package org.mfsha.agent.master;

@@ -20,5 +20,15 @@
  *
  * <p><b>If acknowledged entries may be lost, all reply records are ignored,</b> because a lost entry may have reversed
  * a recorded change.
+ *
+ * <p>The lookup that precedes a change does not identify a request that a program can send twice in a row:
+ *
+ * <ul>
+ *   <li>An exchange of two names ({@code RENAME_EXCHANGE}) or {@code mfsappendchunks} fails with {@code EIO} if it
+ *       equals the record of its thread.
+ *   <li>{@code mfsmakesnapshot} calls {@code statfs} first, so the proxy treats that request as the lookup. A snapshot
+ *       with {@code -o}, or into existing directories, is executed again.
+ *   <li>MooseFS 4's {@code libmfsio} has no kernel, so its requests get no records.
+ * </ul>
  */
 package org.mfsha.moosefs.recovery.resends;
