@@ -42,7 +42,7 @@ import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.files.DurableFile;
 
 /**
- * Checks the promises of docs/guide/upgrade.md against the data in {@code
+ * Checks the promises of docs/reference/platforms.md against the data in {@code
  * src/test/resources/previous-release}. Only a release replaces that data. Start a lab with {@code --layout PAIR}, and
  * set {@code MFSHA_LAB_HOME=/var/tmp/lab}, because the changelog contains the paths of the mounts. Write a file, apply
  * new exports, switch over twice, verify m2, put it into maintenance mode, and save the same files from m2. Write the
