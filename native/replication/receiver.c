@@ -42,6 +42,7 @@ struct ack_sender {
     int socket;                /* -1 if no leader has subscribed to acknowledgements */
     uint64_t key[2];
     int64_t stored;         /* the agent has stored all entries before this version */
+    int64_t acknowledged;   /* the highest version that was sent since ack_sender_forget_acknowledged */
     const void *connection; /* the receiver that has received versions [from, next); both are 0 if there is none */
     int64_t from;
     int64_t next;
@@ -92,12 +93,31 @@ static int64_t received_version(const struct ack_sender *sender) {
 }
 
 /* Ignores send errors: a leader that receives no acknowledgement repeats its request. */
-static void send_ack(const struct ack_sender *sender) {
+static void send_ack(struct ack_sender *sender) {
     int64_t next = received_version(sender);
     if (sender->socket >= 0 && next > 0) {
         struct ack ack = {htobe64((uint64_t) next), htobe64(siphash24(sender->key, (uint64_t) next))};
         (void) !send(sender->socket, &ack, sizeof ack, MSG_DONTWAIT);
+        if (next > sender->acknowledged) {
+            sender->acknowledged = next;
+        }
     }
+}
+
+/* Returns the highest version that was acknowledged, even if its entries were discarded since; 0 if there is none. */
+int64_t ack_sender_acknowledged_version(struct ack_sender *sender) {
+    pthread_mutex_lock(&sender->lock);
+    int64_t next = sender->acknowledged;
+    pthread_mutex_unlock(&sender->lock);
+    return next;
+}
+
+/* Resets the highest acknowledged version, which does not apply to the log of another leader. */
+int ack_sender_forget_acknowledged(struct ack_sender *sender) {
+    pthread_mutex_lock(&sender->lock);
+    sender->acknowledged = 0;
+    pthread_mutex_unlock(&sender->lock);
+    return 0;
 }
 
 /* Returns the version before which all entries have been received by this host. */

@@ -20,6 +20,8 @@ import org.mfsha.agent.replication.stream.AckService;
 import org.mfsha.agent.replication.stream.LogFetchClient;
 import org.mfsha.agent.replication.stream.ReplicationStream;
 import org.mfsha.agent.transport.Link;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.wire.MooseVersion;
@@ -144,9 +146,19 @@ public final class Replicator {
     public void stop() {
         ackService.stop(); // Stop acknowledging first: entries that arrive while the stream closes may be lost.
         stream.ifPresent(ReplicationStream::close);
+        recordAcknowledged();
         stream = Optional.empty();
         currentLog = Optional.empty();
         ackService.follow(Optional.empty());
+    }
+
+    private void recordAcknowledged() {
+        long version = ackService.ackSender().acknowledgedVersion();
+        if (version > 0) {
+            Lineage lineage = lifecycle.state().lineage();
+            lifecycle.acknowledged().include(new Position(lineage.epoch(), version), lineage);
+            ackService.ackSender().forgetAcknowledged();
+        }
     }
 
     /** Returns the current stream, which may have failed; empty after {@link #stop}. */

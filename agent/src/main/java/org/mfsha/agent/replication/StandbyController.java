@@ -47,6 +47,8 @@ import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.protocol.ReplicaStatus.Doubt;
+import org.mfsha.core.replica.AcknowledgedPosition;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.core.replica.LocalData;
 import org.mfsha.core.replica.ReplicaCoordinator;
@@ -104,6 +106,7 @@ public final class StandbyController {
     private Optional<Step.Lost> reportedLoss = Optional.empty();
     private Step.Source buildSource = Step.Source.LEADER;
     private int skippedEntries;
+    private boolean hasLostEntries;
     private boolean closed;
 
     /** @param prepareTakeover runs whenever a new standby has become hot */
@@ -409,6 +412,7 @@ public final class StandbyController {
             // mfsmaster would exit every time it tried to load the leader's checkpoint.
             lifecycle.explain(reason.get());
         } else {
+            lifecycle.acknowledgeOwnLog(); // The build may find fewer entries in the files.
             Optional<DiskData> data = lifecycle.state().ifUnloaded();
             ReplicaSources.BuildRequest request = sources.buildRequest(step, data, lifecycle.followedLeader());
             String description = lifecycle.state().ifHot().isPresent()
@@ -617,8 +621,23 @@ public final class StandbyController {
             readinessChanged |= lifecycle.coldStart().doubt().isPresent();
             lifecycle.coldStart().onRecovered();
         }
-        if (readinessChanged || !lifecycle.state().equals(before)) {
+        boolean hadLostEntries = hasLostEntries;
+        hasLostEntries = status().doubt().equals(Optional.of(Doubt.ENTRIES_LOST));
+        if (readinessChanged
+                || hasLostEntries != hadLostEntries
+                || !lifecycle.state().equals(before)) {
             events.selfChanged();
+        }
+        if (hasLostEntries) {
+            saveAcknowledged();
+        }
+    }
+
+    private void saveAcknowledged() {
+        try {
+            lifecycle.acknowledged().save();
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not record that this node lacks entries; retrying: {0}", e.getMessage());
         }
     }
 
@@ -661,18 +680,25 @@ public final class StandbyController {
      * not appended yet: they are appended before another node fetches them or this node takes over.
      */
     public ReplicaStatus status() {
+        // The acknowledgements are read before the position, so that an entry that has just arrived is not missed.
+        long acknowledgedOnStream = replicator.ackService().ackSender().acknowledgedVersion();
+        AcknowledgedPosition acknowledged = lifecycle.acknowledged().get();
+        long received = replicator.ackService().ackSender().receivedVersion();
         ReplicaState state = lifecycle.state();
         ReplicaStatus status = state.status();
         Position appended = state instanceof ReplicaState.OnDisk ? lifecycle.finalPosition() : status.position();
-        long received = replicator.ackService().ackSender().receivedVersion();
+        var position = new Position(appended.epoch(), Math.max(appended.version(), received));
+        boolean lacksEntries =
+                position.version() < acknowledgedOnStream || acknowledged.isMissingFrom(position, state.lineage());
+        Optional<Doubt> doubt = lacksEntries
+                ? Optional.of(Doubt.ENTRIES_LOST)
+                : lifecycle.coldStart().doubt();
         return new ReplicaStatus(
-                new Position(appended.epoch(), Math.max(appended.version(), received)),
+                position,
                 status.metadataId(),
                 status.hot() && readiness.isReady(),
                 (status.hot() || state instanceof ReplicaState.Receiving) && readiness.isCaughtUp(),
-                state instanceof ReplicaState.Serving
-                        ? Optional.of(ReplicaStatus.Doubt.SERVING)
-                        : lifecycle.coldStart().doubt());
+                state instanceof ReplicaState.Serving ? Optional.of(Doubt.SERVING) : doubt);
     }
 
     /** Abandons the fetch in progress, if any. Its result is not posted to the core. */

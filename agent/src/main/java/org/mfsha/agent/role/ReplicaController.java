@@ -53,9 +53,11 @@ import org.mfsha.agent.serving.vip.MasterFirewall;
 import org.mfsha.agent.status.NodeReport.Serving;
 import org.mfsha.agent.status.ProblemRegistry;
 import org.mfsha.agent.status.RecoveryStatus;
+import org.mfsha.agent.storage.AcknowledgedPositionFile;
 import org.mfsha.agent.storage.ColdStartMarker;
 import org.mfsha.agent.storage.FinalPositionFile;
 import org.mfsha.agent.storage.RejectedEntries;
+import org.mfsha.agent.storage.ReplicaContents;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
@@ -64,6 +66,7 @@ import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.protocol.ReplicaStatus.Doubt;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.core.replica.Step;
@@ -141,8 +144,9 @@ public final class ReplicaController
         this.cluster = cluster;
         this.events = events;
         this.failed = failed;
+        Path dataPath = config.local().dataPath();
         this.lifecycle = new ReplicaLifecycle(
-                cluster.peers(), ColdStartMarker.open(config.local().dataPath()));
+                cluster.peers(), ColdStartMarker.open(dataPath), new AcknowledgedPositionFile(dataPath));
         this.thread = new ReplicaThread(failed::countDown);
         var readiness = new StandbyReadiness(cluster.peers(), () -> {
             List<Condition> found = new ArrayList<>(hostConditions.get());
@@ -288,12 +292,28 @@ public final class ReplicaController
         try {
             Lineage lineage = store.lineage(replicaDir);
             DiskData data = DiskData.scan(replicaDir, store.leaderLogs(lineage), lineage);
-            lifecycle.onScanned(epochUndo.withoutInterruptedTakeover(data));
+            DiskData found = epochUndo.withoutInterruptedTakeover(data);
+            if (isDamagedLogOfCrashedLeader(found)) { // Nothing records where it has ended.
+                var end = new Position(found.lineage().epoch(), Long.MAX_VALUE);
+                lifecycle.acknowledged().include(end, found.lineage());
+                lifecycle.acknowledged().save();
+            }
+            lifecycle.onScanned(found);
         } catch (IOException e) {
             String reason = "could not use the newest replica on disk: " + e.getMessage();
             report.onScanFailed(reason);
             LOG.log(Level.ERROR, reason, e);
         }
+    }
+
+    private boolean isDamagedLogOfCrashedLeader(DiskData data) {
+        return lifecycle.coldStart().doubt().equals(Optional.of(Doubt.AGENT_CRASH))
+                && data.cutoffVersion().isEmpty()
+                && data.scanned().flatMap(ReplicaContents::damage).isPresent()
+                && data.lineage()
+                        .last()
+                        .filter(last -> last.leader().equals(self()))
+                        .isPresent();
     }
 
     /** Starts to rebuild the standby without its diverged entries; see {@link Action.TruncateLog}. */
@@ -493,6 +513,8 @@ public final class ReplicaController
             if (!logs.isEmpty()) {
                 DurableFile.fsyncFile(logs.getLast().file());
             }
+            lifecycle.acknowledgeOwnLog();
+            lifecycle.acknowledged().save();
             lifecycle.coldStart().onStopped();
             end.ifPresent(new FinalPositionFile(config.local().dataPath())::write);
         } catch (IOException e) {

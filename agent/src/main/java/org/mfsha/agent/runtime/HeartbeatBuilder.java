@@ -80,7 +80,10 @@ final class HeartbeatBuilder {
         boolean mayTakeOver = kind.get() == NodeKind.CANDIDATE && role != Role.SUPERSEDED;
         Optional<String> ineligible = mayTakeOver ? ineligibleReason(current) : Optional.empty();
         // Until a new leader's first heartbeat, a standby is eligible although it has yet to catch up.
-        boolean settled = current.localStatus().caughtUp() || current.leader().isEmpty();
+        // One whose log is in doubt would wait for the leader's host.
+        boolean settled = current.leader().isEmpty()
+                || (current.localStatus().caughtUp()
+                        && current.localStatus().doubt().isEmpty());
         boolean hot = mayTakeOver
                 && current.localStatus().hot()
                 && settled

@@ -40,8 +40,8 @@ final class InSyncWriter {
     }
 
     /**
-     * Loads the in-sync set. A read error is not fatal: the voter still votes, with less information about which nodes
-     * are eligible.
+     * Loads the in-sync set. A read error is not fatal: the voter still votes, but is no evidence of the set until a
+     * leader has sent it again.
      */
     private InSyncSet load() {
         try {

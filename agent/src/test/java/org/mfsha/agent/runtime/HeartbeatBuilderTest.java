@@ -61,6 +61,18 @@ class HeartbeatBuilderTest {
         assertThat(buildHeartbeat(Views.idle(behind)).status().hot()).isTrue();
     }
 
+    /** The status then does not count the cluster as redundant. */
+    @Test
+    void standbyWhoseLogIsInDoubtIsNotShownAsHot() throws IOException {
+        var intact = new ReplicaStatus(Position.NONE, 1, true, true);
+        ReplicaStatus damaged = intact.withDoubt(Optional.of(ReplicaStatus.Doubt.ENTRIES_LOST));
+
+        assertThat(buildHeartbeat(Views.following("other", intact)).status().hot())
+                .isTrue();
+        assertThat(buildHeartbeat(Views.following("other", damaged)).status().hot())
+                .isFalse();
+    }
+
     /** The status would advise to end the maintenance if a node reported that role. */
     @Test
     void dissolutionReplacesEveryOtherReasonAndItsRemedy() throws IOException {

@@ -272,7 +272,9 @@ final class Campaign extends Role {
         context.members = context.membersOf(memberSet);
         state.leadership = state.leadership.map(LeaderState::withoutPendingMembership);
         state.hasAllAcked = catchUpStage.hasAllAcked(campaign);
-        state.inSync = InSyncSet.latest(Stream.of(state.inSync, campaign.inSync()));
+        if (state.inSync.isIssued() || campaign.hasLatestInSync(electorate(campaign))) {
+            state.inSync = InSyncSet.latest(Stream.of(state.inSync, campaign.inSync()));
+        }
         var accepting = new Accept(lineage, 0, LeaseTracker.EMPTY);
         CampaignState next = campaign.withStage(accepting, now + electionTimeout(), now + timing.retryNanos());
         state.campaign = Optional.of(next);

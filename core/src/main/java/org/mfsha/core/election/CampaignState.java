@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.LogComparison.Verdict.Fetch;
 import org.mfsha.core.history.Lineage;
@@ -252,6 +253,18 @@ record CampaignState(
     InSyncSet inSync() {
         return InSyncSet.latest(
                 promises.values().stream().map(timed -> timed.promise().inSync()));
+    }
+
+    /**
+     * Returns whether {@link #inSync} is at least as recent as every set that a quorum has stored. A voter that reports
+     * no set is no evidence, because it may have lost one.
+     */
+    boolean hasLatestInSync(Membership electorate) {
+        return promises.entrySet().stream()
+                        .filter(entry -> electorate.contains(entry.getKey()))
+                        .filter(entry -> entry.getValue().promise().inSync().isIssued())
+                        .count()
+                >= electorate.quorum();
     }
 
     /** Returns all promises, in no particular order. */

@@ -72,10 +72,13 @@ final class TakeoverProof {
         // A node that was removed from the cluster is not asked, and never returns.
         List<NodeId> remaining =
                 members.stream().filter(electorate.candidates()::contains).toList();
-        // If every member has restarted and reported, no better log can appear.
-        return !remaining.isEmpty() && remaining.stream().allMatch(this::hasRestartedWithLog)
+        List<NodeId> possible = mayHaveUnknownMembers() ? electorate.candidates() : remaining;
+        // If every member has lost power and reported, no better log can appear.
+        return !remaining.isEmpty()
+                        && remaining.stream().allMatch(this::hasLostOnlyUnsyncedEntries)
+                        && possible.stream().allMatch(node -> hasLostOnlyUnsyncedEntries(node) || isBeyondDoubt(node))
                 ? new Result.Sufficient(false)
-                : new Result.Missing(describeLoss(members) + describeRemedy(remaining));
+                : new Result.Missing(describeLoss(members) + describeRemedy(possible));
     }
 
     /**
@@ -85,7 +88,16 @@ final class TakeoverProof {
     private boolean isKnown() {
         Lineage history = logs.history();
         boolean isBump = history.last().orElseThrow().firstVersion() == EpochRecord.SAME_LOG;
-        return !inSync.nodes().isEmpty() && inSync.epoch() >= (isBump ? history.withoutLast() : history).epoch();
+        return campaign.hasLatestInSync(electorate)
+                && !inSync.nodes().isEmpty()
+                && inSync.epoch() >= (isBump ? history.withoutLast() : history).epoch();
+    }
+
+    /** Returns whether the last leader may have issued a set that the promises do not show. */
+    private boolean mayHaveUnknownMembers() {
+        return !isKnown()
+                && (!campaign.hasLatestInSync(electorate)
+                        || inSync.epoch() > logs.history().beforeLatestLog().epoch());
     }
 
     private boolean isSynchronous() {
@@ -112,7 +124,7 @@ final class TakeoverProof {
                         .map(doubt -> switch (doubt) {
                             case POWER_FAILURE -> false;
                             case AGENT_CRASH -> !isSynchronous() || member.equals(lastLeader());
-                            case SERVING -> !isSynchronous();
+                            case SERVING, ENTRIES_LOST -> !isSynchronous();
                         })
                         .orElse(true))
                 .isPresent();
@@ -128,22 +140,38 @@ final class TakeoverProof {
                         .isPresent();
     }
 
-    private boolean hasRestartedWithLog(NodeId member) {
+    private boolean hasLostOnlyUnsyncedEntries(NodeId member) {
         return Optional.ofNullable(reports.get(member))
-                .filter(status -> status.hasData() && status.doubt().isPresent() && !status.isServing())
+                .filter(ReplicaStatus::hasData)
+                .flatMap(ReplicaStatus::doubt)
+                .filter(doubt -> doubt == Doubt.POWER_FAILURE || !isSynchronous())
+                .filter(doubt -> doubt != Doubt.SERVING)
+                .isPresent();
+    }
+
+    private boolean isBeyondDoubt(NodeId node) {
+        return Optional.ofNullable(reports.get(node))
+                .filter(status -> status.doubt().isEmpty())
                 .isPresent();
     }
 
     private String describeLoss(List<NodeId> members) {
         ReplicaStatus local = reports.getOrDefault(electorate.self(), ReplicaStatus.EMPTY);
         long version = local.position().version();
+        if (!members.contains(electorate.self()) && !campaign.hasLatestInSync(electorate)) {
+            return "too few voters know which nodes were in sync with the previous leader: entries after version "
+                    + version + " may exist only on " + names(members, ", ");
+        }
         if (!members.contains(electorate.self())) {
             return "this node was not in sync with the previous leader: entries after version " + version
                     + " existed only on " + names(members, ", ");
         }
-        boolean hasCrashed = local.doubt().equals(Optional.of(Doubt.AGENT_CRASH));
-        return (hasCrashed ? "this node's agent has crashed" : "this host has lost power or crashed")
-                + ", so confirmed entries after version " + version + " may be missing";
+        String cause = switch (local.doubt().orElse(Doubt.ENTRIES_LOST)) {
+            case AGENT_CRASH -> "this node's agent has crashed";
+            case POWER_FAILURE -> "this host has lost power or crashed";
+            case SERVING, ENTRIES_LOST -> "this node's changelog is incomplete";
+        };
+        return cause + ", so confirmed entries after version " + version + " may be missing";
     }
 
     private String describeRemedy(List<NodeId> members) {

@@ -151,7 +151,10 @@ final class Voter extends Role {
         if (renew.leased()) {
             onDecided();
         }
-        if (renew.inSync().isNewerThan(state.inSync)) {
+        // A leader repeats its predecessor's set until it has issued one. That may be older than a set that was lost.
+        if (state.inSync.isIssued()
+                ? renew.inSync().isNewerThan(state.inSync)
+                : renew.inSync().epoch() == renew.epoch()) {
             state.inSync = renew.inSync();
         }
         if (accepted == renew.epoch()) { // Only a voter that has accepted this epoch's leader may be paused.

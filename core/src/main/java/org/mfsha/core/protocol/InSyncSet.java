@@ -18,7 +18,7 @@ import org.mfsha.core.history.Position;
  * @param synchronous false with {@code SYNCHRONOUS = off}, in which case the standbys may lack the most recent entries
  */
 public record InSyncSet(long epoch, long serial, Position position, List<NodeId> nodes, boolean synchronous) {
-    /** The value before any leader has issued a set. */
+    /** The value of a voter that has received no set yet, or has lost it. */
     public static final InSyncSet UNKNOWN = new InSyncSet(0, 0, Position.NONE, List.of());
 
     /** Creates a set for asynchronous replication, whose nodes may lack the most recent entries. */
@@ -36,6 +36,11 @@ public record InSyncSet(long epoch, long serial, Position position, List<NodeId>
     /** Returns the most recently issued of the given sets, or {@link #UNKNOWN} if there is none. */
     public static InSyncSet latest(Stream<InSyncSet> sets) {
         return sets.reduce(UNKNOWN, (last, set) -> set.isNewerThan(last) ? set : last);
+    }
+
+    /** Returns whether a leader has issued this set, so that it is not {@link #UNKNOWN}. */
+    public boolean isIssued() {
+        return epoch > 0;
     }
 
     /** Returns whether this set was issued after the other. */

@@ -22,7 +22,9 @@ public record ReplicaStatus(Position position, long metadataId, boolean hot, boo
         /** The agent has crashed. A standby acknowledges entries on their arrival, before it has written them. */
         AGENT_CRASH,
         /** The host has lost power or crashed, and with it the entries that were not fsynced. */
-        POWER_FAILURE
+        POWER_FAILURE,
+        /** The log ends before entries that the node has acknowledged, for example because a file is damaged. */
+        ENTRIES_LOST
     }
 
     /** The status of a node without metadata. */

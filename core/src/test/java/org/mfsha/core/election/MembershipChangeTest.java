@@ -24,7 +24,6 @@ import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Event.MembershipChangeRequested;
 import org.mfsha.core.protocol.Event.PauseRequested;
-import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message.Accept;
 import org.mfsha.core.protocol.Message.Grant;
 import org.mfsha.core.protocol.Message.LastGrant;
@@ -183,7 +182,7 @@ final class MembershipChangeTest {
                 accepted,
                 Optional.empty(),
                 ReplicaStatus.EMPTY,
-                InSyncSet.UNKNOWN,
+                ScriptedNode.bothInSync(accepted),
                 memberSet);
     }
 

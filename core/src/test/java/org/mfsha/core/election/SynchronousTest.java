@@ -155,7 +155,7 @@ final class SynchronousTest {
                 .on(new Event.LocalStatusChanged(status))
                 .receive(A, new Renew(1, 1, true, ScriptedNode.cold(1, 200), Pause.NONE, inSync));
         c.runUntilSent(B, new Propose(2, true, status)).promisedBy(B, 2, true, 1, 400, one, status);
-        var early = new Promise(2, false, new LastGrant(1, 0), one, Optional.empty(), status);
+        var early = new Promise(2, false, new LastGrant(1, 0), one, Optional.empty(), status, inSync);
         var request = new Propose(2, false, status, Optional.of(true));
         assertThat(c.receive(B, early).runUntilSent(B, request).sent(Propose.class))
                 .contains(request);

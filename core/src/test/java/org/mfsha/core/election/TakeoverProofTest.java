@@ -21,6 +21,7 @@ import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message;
+import org.mfsha.core.protocol.Pause;
 import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.core.protocol.ReplicaStatus.Doubt;
 import org.mfsha.core.protocol.Resignation;
@@ -39,7 +40,7 @@ final class TakeoverProofTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"POWER_FAILURE", "AGENT_CRASH"})
+    @EnumSource(names = {"POWER_FAILURE", "AGENT_CRASH", "ENTRIES_LOST"})
     void memberThatMayHaveLostEntriesWaitsForLeaderWithoutTimeLimit(Doubt doubt) {
         ThreeNodeCluster cluster = cluster(synchronous(A, B), with(doubt, STANDBY));
         assertThat(cluster.run(TEN_MINUTES).start()).isEmpty();
@@ -57,6 +58,61 @@ final class TakeoverProofTest {
                 .isFalse();
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"AGENT_CRASH", "ENTRIES_LOST"})
+    void waitsForOperatorWhenOnlyTheLeaderHasLostPowerAndTheStandbyIsInDoubt(Doubt doubt) {
+        ThreeNodeCluster cluster = cluster(synchronous(A, B), with(doubt, STANDBY))
+                .with(A, 1, ONE, with(Doubt.POWER_FAILURE, LEADER))
+                .allowFetchFrom(A);
+
+        assertThat(cluster.run(60_000).start()).isEmpty();
+        assertThat(cluster.view(B).ineligible().orElseThrow().canBeForced()).isTrue();
+    }
+
+    @Test
+    void voterWithoutSetIsNoEvidenceThatTheStandbyIsStillAMember() {
+        ThreeNodeCluster cluster = clusterWhoseWitnessHasLostItsSet();
+
+        assertThat(cluster.run(60_000).start()).isEmpty();
+        assertThat(reason(cluster)).startsWith("too few voters know").endsWith("bring back a");
+        startAfterReturnOf(LEADER, cluster.withStored(synchronous(A)));
+    }
+
+    @Test
+    void voterIsEvidenceAgainWhenTheLeaderHasSentItsSet() {
+        ThreeNodeCluster cluster = clusterWhoseWitnessHasLostItsSet().receivedRenewal(W, A, synchronous(A, B));
+
+        assertThat(cluster.run(2_000).start().map(ThreeNodeCluster.Start::complete))
+                .contains(true);
+    }
+
+    @Test
+    void voterWithoutSetIgnoresTheSetOfAnEarlierEpoch() {
+        Lineage bumped = ONE.followedBy(bump(2));
+        var renew = new Message.Renew(2, 1, true, LEADER, Pause.NONE, synchronous(A, B));
+        ThreeNodeCluster cluster = new ThreeNodeCluster()
+                .withStored(InSyncSet.UNKNOWN)
+                .with(W, 2, bumped, ReplicaStatus.EMPTY)
+                .broadcast(A, renew);
+
+        assertThat(cluster.run(10).view(W).inSync()).isEqualTo(InSyncSet.UNKNOWN);
+    }
+
+    @Test
+    void leaderThatHasLostPowerWaitsForOtherCandidatesIfTheSetIsLost() {
+        ThreeNodeCluster cluster = new ThreeNodeCluster()
+                .withStored(InSyncSet.UNKNOWN)
+                .with(A, 1, ONE, with(Doubt.POWER_FAILURE, hot(1, 990)))
+                .with(W, 1, ONE, ReplicaStatus.EMPTY);
+
+        assertThat(cluster.run(60_000).start()).isEmpty();
+        assertThat(cluster.view(A).ineligible().orElseThrow().reason()).endsWith("bring back b");
+    }
+
+    private static ThreeNodeCluster clusterWhoseWitnessHasLostItsSet() {
+        return cluster(synchronous(A, B), STANDBY).withStored(InSyncSet.UNKNOWN).with(W, 1, ONE, ReplicaStatus.EMPTY);
+    }
+
     @Test
     void memberThatHasLostPowerDoesNotReplaceLeaderWithoutData() {
         ThreeNodeCluster cluster = cluster(synchronous(A, B), with(Doubt.POWER_FAILURE, STANDBY));
@@ -70,7 +126,7 @@ final class TakeoverProofTest {
     void leaderThatHasIssuedNoSetCountsAsAlone() {
         ThreeNodeCluster cluster = cluster(InSyncSet.UNKNOWN, STANDBY);
         assertThat(cluster.run(60_000).start()).isEmpty();
-        assertThat(reason(cluster)).endsWith("existed only on a; bring back a");
+        assertThat(reason(cluster)).endsWith("only on a; bring back a");
 
         startAfterReturnOf(LEADER, cluster);
     }

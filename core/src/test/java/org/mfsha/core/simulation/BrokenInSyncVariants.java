@@ -2,11 +2,16 @@ package org.mfsha.core.simulation;
 
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message;
+import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.Message.Renew;
+import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.protocol.ReplicaStatus.Doubt;
 import org.mfsha.core.simulation.SimSettings.Fault;
 
 /** Creates variants of synchronous replication that each break one rule of the in-sync set. */
@@ -89,6 +94,60 @@ final class BrokenInSyncVariants {
                 return true;
             }
         };
+    }
+
+    /** A standby that has lost acknowledged entries reports its log as if it had not. */
+    static ProtocolMutation hidesLostEntries() {
+        return new InPair(Fault.LOST_ACKNOWLEDGED_ENTRIES) {
+            @Override
+            public boolean hidesLostEntries() {
+                return true;
+            }
+        };
+    }
+
+    /** A standby whose agent has crashed counts as one that has lost power, so that no operator is asked. */
+    static ProtocolMutation takesCrashForPowerFailure() {
+        return new InPair(Fault.LOST_ACKNOWLEDGED_ENTRIES, Fault.AGENT_CRASH, Fault.HOST_CRASH, Fault.LOST_TAIL) {
+            @Override
+            public Message outgoing(NodeId from, NodeId to, Message message) {
+                return message instanceof Promise promise
+                                && promise.status().doubt().isPresent()
+                                && !promise.status().isServing()
+                        ? with(promise, promise.status().withDoubt(Optional.of(Doubt.POWER_FAILURE)), promise.inSync())
+                        : message;
+            }
+        };
+    }
+
+    /** A voter that has lost its set counts as evidence that no later set exists. */
+    static ProtocolMutation lostSetCountsAsEvidence() {
+        return new InPair(Fault.LOST_IN_SYNC_SET, Fault.ISOLATION) {
+            @Override
+            public boolean crashesAfterLeaderIsAlone() {
+                return true;
+            }
+
+            @Override
+            public Message outgoing(NodeId from, NodeId to, Message message) {
+                return message instanceof Promise promise && !promise.inSync().isIssued()
+                        ? with(promise, promise.status(), new InSyncSet(1, 0, Position.NONE, List.of()))
+                        : message;
+            }
+        };
+    }
+
+    private static Promise with(Promise promise, ReplicaStatus status, InSyncSet inSync) {
+        return new Promise(
+                promise.epoch(),
+                promise.preVote(),
+                promise.lastGrant(),
+                promise.accepted(),
+                promise.resignation(),
+                status,
+                inSync,
+                promise.memberSet(),
+                promise.afterFence());
     }
 
     private static Renew withBothCandidates(Renew renew) {

@@ -62,6 +62,24 @@ final class BrokenVariantsTest {
                 .isPresent();
     }
 
+    @Test
+    void detectsStandbyThatHidesLostEntries() {
+        assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenInSyncVariants::hidesLostEntries, AUTOMATIC_LOSS))
+                .isPresent();
+    }
+
+    @Test
+    void detectsCrashThatCountsAsPowerFailure() {
+        assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenInSyncVariants::takesCrashForPowerFailure, AUTOMATIC_LOSS))
+                .isPresent();
+    }
+
+    @Test
+    void detectsLostInSyncSetThatCountsAsEvidence() {
+        assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenInSyncVariants::lostSetCountsAsEvidence, AUTOMATIC_LOSS))
+                .isPresent();
+    }
+
     /** The symptom of this defect is a cluster that stays without a leader. */
     @Test
     void detectsTakeoverEntriesThatAreNotFsynced() {

@@ -41,7 +41,8 @@ interface ElectionModel {
                 // same faults.
                 case SYNCHRONOUS ->
                     INTERNAL.generateSettings(random, seed)
-                            .withRandomWallClockSteps(new SeededRandom(~seed * SEED_MULTIPLIER));
+                            .withRandomWallClockSteps(new SeededRandom(~seed * SEED_MULTIPLIER))
+                            .withRandomDamagedFiles(new SeededRandom((seed + 1) * SEED_MULTIPLIER * SEED_MULTIPLIER));
                 case SECOND_SITE -> SYNCHRONOUS.generateSettings(random, seed).withoutLostData();
                 case CHANGING ->
                     SYNCHRONOUS

@@ -29,6 +29,7 @@ final class Network {
     private final Receiver receiver;
     private final SimStats stats;
     private final Map<Link, Long> latestArrived = new HashMap<>();
+    private final Map<NodeId, Long> droppedBefore = new HashMap<>();
     private long sent;
     private final Set<Link> cut = new HashSet<>();
     private final Map<Link, Long> linkDisruptedAt = new HashMap<>();
@@ -72,10 +73,17 @@ final class Network {
                 stats.count(Fault.MESSAGE_DELAY);
             }
             time.schedule(late ? random.millis(1, MAX_DELAY_MILLIS) : random.millis(0.05, 4), () -> {
-                countIfReordered(link, sequence);
-                arrival.run();
+                if (sequence >= droppedBefore.getOrDefault(to, 0L)) {
+                    countIfReordered(link, sequence);
+                    arrival.run();
+                }
             });
         }
+    }
+
+    /** Drops the packets that are on their way to a node. */
+    void dropPacketsTo(NodeId node) {
+        droppedBefore.put(node, sent);
     }
 
     private void countIfReordered(Link link, long sequence) {

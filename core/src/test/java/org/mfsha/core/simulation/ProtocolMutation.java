@@ -99,6 +99,11 @@ interface ProtocolMutation {
         return false;
     }
 
+    /** Returns whether a node does not report that its log ends before entries that it has acknowledged. */
+    default boolean hidesLostEntries() {
+        return false;
+    }
+
     /** Returns whether a new leader starts its leader log without an fsync of the takeover entries. */
     default boolean leavesTakeoverEntriesUnsynced() {
         return false;

@@ -108,6 +108,7 @@ final class SimFaultInjector {
                 node.isCandidate()
                         && world.election().canLoseDataOf(node)
                         && node.runtime().corruptReplica();
+            case LOST_ACKNOWLEDGED_ENTRIES -> loseEntries(node);
             case FAILOVER_MANAGER_CRASH -> world.election().crashFailoverManager(node);
             case FAILOVER_MANAGER_PARTITION -> world.election().partitionFailoverManagers();
             case LATE_HOOK,
@@ -119,9 +120,22 @@ final class SimFaultInjector {
                     SLOW_DISK,
                     FAILING_DISK,
                     LOST_TAIL,
+                    LOST_IN_SYNC_SET,
                     CRASH_BETWEEN_ACTIONS,
                     FREEZE_BETWEEN_ACTIONS -> false;
         };
+    }
+
+    /** Damages a node's log. The leader's host often fails at once, before it has removed that node from its set. */
+    private boolean loseEntries(SimNode node) {
+        boolean applied = node.runtime().loseLastEntries();
+        if (applied && random.chance(0.5)) {
+            world.leader().ifPresent(leader -> {
+                crashHost(leader);
+                restart(leader, random.millis(100, 8000));
+            });
+        }
+        return applied;
     }
 
     /** Partitions the network into two groups. */

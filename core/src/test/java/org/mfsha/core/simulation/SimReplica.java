@@ -96,6 +96,12 @@ final class SimReplica {
         return lost;
     }
 
+    /** Drops up to the given number of entries that were appended since the last fsync. */
+    void loseUnsyncedEntries(int count) {
+        int synced = leaderLogStart == NO_LEADER_LOG ? changelogSynced : leaderLogSynced;
+        log.truncate(Math.max(synced, log.size() - count));
+    }
+
     private int changelogEnd() {
         return Math.min(leaderLogStart, log.size());
     }

@@ -10,6 +10,7 @@ import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.core.protocol.ReplicaStatus.Doubt;
+import org.mfsha.core.replica.AcknowledgedPosition;
 import org.mfsha.core.replica.Eligibility;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Observations;
@@ -40,6 +41,7 @@ final class SimRuntime {
     private Optional<Doubt> doubt = Optional.empty();
 
     private long lostPowerAt = -1;
+    private AcknowledgedPosition acknowledged = AcknowledgedPosition.NONE;
 
     SimRuntime(Simulation world, SimNode node) {
         this.world = world;
@@ -81,8 +83,30 @@ final class SimRuntime {
         return replica()
                 .map(data -> new ReplicaStatus(
                                 new Position(data.epoch(), reportedEnd(data)), replication.metadataId(), mayServe())
-                        .withDoubt(service.isRunning() ? Optional.of(Doubt.SERVING) : doubt))
+                        .withDoubt(service.isRunning() ? Optional.of(Doubt.SERVING) : doubtAbout(data)))
                 .orElse(ReplicaStatus.EMPTY);
+    }
+
+    private Optional<Doubt> doubtAbout(SimReplica data) {
+        return lacksAcknowledgedEntries(data) && !world.mutation().hidesLostEntries()
+                ? Optional.of(Doubt.ENTRIES_LOST)
+                : doubt;
+    }
+
+    private boolean lacksAcknowledgedEntries(SimReplica data) {
+        return acknowledged.isMissingFrom(data.position(), data.lineage());
+    }
+
+    /** Records that the cluster may rely on the whole log of this node. */
+    void onAcknowledged() {
+        replica().ifPresent(data -> acknowledged = acknowledged.including(data.position(), data.lineage()));
+    }
+
+    /** Forgets the acknowledged position, which the agent saves only when it has found that entries are missing. */
+    private void forgetAcknowledged() {
+        if (replica().filter(this::lacksAcknowledgedEntries).isEmpty()) {
+            acknowledged = AcknowledgedPosition.NONE;
+        }
     }
 
     /**
@@ -142,6 +166,10 @@ final class SimRuntime {
 
     void onAgentCrash() {
         doubt = doubt.or(() -> Optional.of(Doubt.AGENT_CRASH));
+        forgetAcknowledged();
+        if (world.isEnabled(Fault.LOST_ACKNOWLEDGED_ENTRIES) && replication.isReplicating()) {
+            replica().ifPresent(data -> data.loseUnsyncedEntries(random.between(0, 3)));
+        }
         leaderController.onAgentCrash();
         replication.onAgentCrash();
     }
@@ -204,6 +232,20 @@ final class SimRuntime {
     /** Corrupts the replica: mfsmaster can no longer load it, but its entries remain readable. */
     boolean corruptReplica() {
         return injectReplicaFault(replication::corruptReplica);
+    }
+
+    /** Cuts off the end of the log, as after damage to a file. A node that is being elected is spared. */
+    boolean loseLastEntries() {
+        return node.isResponsiveFor(0)
+                && node.view()
+                        .filter(view ->
+                                view.campaignStage().isEmpty() && view.leading().isEmpty())
+                        .isPresent()
+                && injectReplicaFault(() -> {
+                    onAcknowledged();
+                    replication.stopStandby();
+                    replica().orElseThrow().loseUnsyncedEntries(random.between(1, 30));
+                });
     }
 
     private boolean injectReplicaFault(Runnable fault) {

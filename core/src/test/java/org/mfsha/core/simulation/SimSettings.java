@@ -1,5 +1,6 @@
 package org.mfsha.core.simulation;
 
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -82,6 +83,10 @@ record SimSettings(
         POWER_CUT,
         /** A host's wall clock is set forward or back by up to a day, or is corrected. */
         WALL_CLOCK_STEP,
+        /** A node that does not serve loses its last entries, while its agent runs or when that crashes. */
+        LOST_ACKNOWLEDGED_ENTRIES,
+        /** A starting agent cannot read its in-sync set. */
+        LOST_IN_SYNC_SET,
         /** A failover manager is killed; the virtual IP stays on its host. */
         FAILOVER_MANAGER_CRASH,
         /** The failover managers cannot reach each other, while the agents can. */
@@ -107,6 +112,10 @@ record SimSettings(
      */
     private static final Set<Fault> INTERNAL_ONLY_FAULTS =
             EnumSet.of(Fault.WIPED_DISK, Fault.REPLICA_LOST, Fault.REPLICA_CORRUPTED);
+
+    /** Faults after which only the operator may be able to restore a leader. */
+    private static final Set<Fault> LOST_DATA =
+            EnumSet.of(Fault.WIPED_DISK, Fault.REPLICA_LOST, Fault.LOST_ACKNOWLEDGED_ENTRIES);
 
     /** Faults that put a pause to the test. */
     private static final Set<Fault> COMBINED_WITH_PAUSE =
@@ -165,7 +174,7 @@ record SimSettings(
      * them unless an operator decides so. All other invariants still hold for such a cluster.
      */
     boolean guaranteesLeader() {
-        return !faults.contains(Fault.WIPED_DISK) && !faults.contains(Fault.REPLICA_LOST);
+        return Collections.disjoint(faults, LOST_DATA);
     }
 
     static SimSettings generate(SeededRandom random) {
@@ -268,11 +277,23 @@ record SimSettings(
         return withFaults(newFaults, meanFaultIntervalMillis);
     }
 
+    /** Adds the loss of acknowledged entries or of in-sync sets to some runs, together with crashes. */
+    SimSettings withRandomDamagedFiles(SeededRandom random) {
+        List<Fault> damage = random.subset(List.of(Fault.LOST_ACKNOWLEDGED_ENTRIES, Fault.LOST_IN_SYNC_SET), 0.15);
+        if (damage.isEmpty()) {
+            return this;
+        }
+        var newFaults = EnumSet.of(Fault.AGENT_CRASH, Fault.HOST_CRASH);
+        newFaults.addAll(damage);
+        newFaults.addAll(faults);
+        return withFaults(newFaults, Math.max(300, meanFaultIntervalMillis));
+    }
+
     /** Removes the faults after which only the operator can restore a leader. */
     SimSettings withoutLostData() {
         var newFaults = EnumSet.noneOf(Fault.class);
         newFaults.addAll(faults);
-        newFaults.removeAll(List.of(Fault.WIPED_DISK, Fault.REPLICA_LOST));
+        newFaults.removeAll(LOST_DATA);
         return withFaults(newFaults, meanFaultIntervalMillis);
     }
 

@@ -78,6 +78,10 @@ final class SimStandbyController implements ReplicaInputs {
         return hot;
     }
 
+    boolean isReplicating() {
+        return stream.isPresent();
+    }
+
     long metadataId() {
         return METADATA_ID;
     }
@@ -428,6 +432,7 @@ final class SimStandbyController implements ReplicaInputs {
         stream = Optional.of(new Stream(open.serial(), Math.max(open.next(), end), time.now()));
         if (world.election().synchronousMode() != SynchronousStandbys.Mode.OFF) {
             long ackedVersion = local.nextVersion();
+            runtime.onAcknowledged();
             if (!hot) {
                 world.stats().count(ClusterEvent.ACK_WHILE_LOADING);
             }

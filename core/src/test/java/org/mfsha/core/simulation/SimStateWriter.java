@@ -46,6 +46,11 @@ final class SimStateWriter {
 
     /** Reads the in-sync set when the agent starts. */
     InSyncSet loadInSync() {
+        if (world.isEnabled(Fault.LOST_IN_SYNC_SET) && random.chance(0.5)) {
+            world.stats().count(Fault.LOST_IN_SYNC_SET);
+            disk.writeInSync(InSyncSet.UNKNOWN);
+            world.network().dropPacketsTo(id); // The transport rejects datagrams for an earlier incarnation.
+        }
         receivedInSync = world.mutation().loadInSync(disk.inSync());
         return receivedInSync;
     }

@@ -16,6 +16,8 @@ import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.Message.Grant;
 import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.Message.Renew;
+import org.mfsha.core.protocol.ReplicaStatus.Doubt;
+import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.core.simulation.SimSettings.Fault;
 import org.mfsha.core.simulation.SimStats.ClusterEvent;
 
@@ -172,13 +174,28 @@ final class Simulation {
         runUntilConverged(bound);
         if (isConverged()) {
             stats.recordConvergence((double) (time.now() - healedAt) / bound);
-        } else if (settings.guaranteesLeader()) {
+        } else if (settings.guaranteesLeader() && !hasCrashedStandbyOfColdLeader()) {
             throw new Violation("L1: the cluster has not converged on a leader " + bound / SeededRandom.MILLI
                     + " ms after all faults were healed");
         } else {
             stats.count(ClusterEvent.OPERATOR_ACTION_REQUIRED);
             requireWayOut(bound);
         }
+    }
+
+    /** Returns whether the last leader has lost power, and a standby's agent has crashed, so that neither is proof. */
+    private boolean hasCrashedStandbyOfColdLeader() {
+        return election.synchronousMode() != SynchronousStandbys.Mode.OFF
+                && leader().isEmpty()
+                && nodes().stream().anyMatch(node -> hasDoubt(node, Doubt.AGENT_CRASH))
+                && nodes().stream()
+                        .filter(node -> hasDoubt(node, Doubt.POWER_FAILURE))
+                        .anyMatch(node -> node.voterState().accepted().records().stream()
+                                .anyMatch(epoch -> epoch.leader().equals(node.id())));
+    }
+
+    private static boolean hasDoubt(SimNode node, Doubt doubt) {
+        return node.replicaStatus().doubt().equals(Optional.of(doubt));
     }
 
     /** Checks that a forced failover produces a leader if any candidate has a standby. A diverged node needs two. */

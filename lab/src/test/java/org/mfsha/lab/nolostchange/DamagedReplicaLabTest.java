@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.fixture.SharedClusterTests;
 import org.mfsha.lab.system.Await;
@@ -44,6 +45,37 @@ class DamagedReplicaLabTest extends SharedClusterTests {
         assertThat(before).isDirectory();
         assertThat(cluster.mfsha(first, "status").output()).contains("cold-start", "the last changes may be LOST");
         assertThat(cluster.mfsha(first, "doctor").output()).contains("[cold-start]");
+    }
+
+    @Test
+    void standbyThatHasLostAnAcknowledgedEntryDoesNotTakeOverByItself() throws Exception {
+        createDirectory("confirmed-last");
+        cluster.lab().powerOff(leader, WITNESS);
+        long agent = cluster.lab()
+                .processes(standby, ProcessSelector.AGENT)
+                .getFirst()
+                .pid();
+        Commands.run("kill", "-TERM", Long.toString(agent));
+        Await.until(
+                "the standby to stop",
+                Cluster.TIMEOUT,
+                () -> cluster.lab().processes(standby, ProcessSelector.ALL).isEmpty());
+        Path file = changelog(standby);
+        String entries = Files.readString(file, ISO_8859_1);
+        Files.writeString(
+                file,
+                entries.substring(0, entries.lastIndexOf('\n', entries.indexOf("confirmed-last")) + 1),
+                ISO_8859_1);
+
+        cluster.lab().start(standby);
+        powerOn(WITNESS);
+
+        cluster.awaitNotReady(WITNESS, standby, "entries-missing", "changelog is incomplete", "bring back " + leader);
+        powerOn(leader);
+        cluster.awaitNotReady(WITNESS, leader, "entries-missing", "has lost power");
+        forceFailover(standby, "changelog is incomplete");
+        cluster.awaitHot(leader);
+        assertThat(namesOnMaster()).contains("confirmed-last");
     }
 
     @Test

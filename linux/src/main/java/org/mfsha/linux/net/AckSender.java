@@ -20,6 +20,10 @@ public final class AckSender {
     private static final NativeFunction SIZE = SynchronousLibrary.bind("ack_sender_size", LONG);
     private static final NativeFunction OPEN = SynchronousLibrary.bind("ack_sender_open", INT, POINTER);
     private static final NativeFunction ARRIVED = SynchronousLibrary.bind("ack_sender_received_version", LONG, POINTER);
+    private static final NativeFunction ACKNOWLEDGED =
+            SynchronousLibrary.bind("ack_sender_acknowledged_version", LONG, POINTER);
+    private static final NativeFunction FORGET =
+            SynchronousLibrary.bind("ack_sender_forget_acknowledged", INT, POINTER);
     private static final NativeFunction STORED =
             SynchronousLibrary.bind("ack_sender_set_stored_version", INT, POINTER, LONG);
     private static final NativeFunction START =
@@ -44,6 +48,16 @@ public final class AckSender {
     /** Returns the version before which all entries have been received by this host; 0 if unknown. */
     public long receivedVersion() {
         return ARRIVED.callUnchecked(state);
+    }
+
+    /** Returns the highest version that was acknowledged, even if its entries were discarded since; 0 if none was. */
+    public long acknowledgedVersion() {
+        return ACKNOWLEDGED.callUnchecked(state);
+    }
+
+    /** Resets the {@link #acknowledgedVersion}, which does not apply to the log of another leader. */
+    public void forgetAcknowledged() {
+        FORGET.callUnchecked(state);
     }
 
     /**

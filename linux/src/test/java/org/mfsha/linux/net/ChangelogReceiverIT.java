@@ -116,6 +116,22 @@ final class ChangelogReceiverIT {
     }
 
     @Test
+    void remembersAcknowledgedEntriesThatWereNeverStored() throws IOException {
+        ackSender.setStoredVersion(7);
+        startAckSender();
+        masterSends(7, 8, 9);
+        awaitAck(10);
+
+        ackSender.stop();
+        ackSender.setStoredVersion(0);
+
+        assertThat(ackSender.receivedVersion()).isZero();
+        assertThat(ackSender.acknowledgedVersion()).isEqualTo(10);
+        ackSender.forgetAcknowledged();
+        assertThat(ackSender.acknowledgedVersion()).isZero();
+    }
+
+    @Test
     void doesNotAcknowledgeEntriesAfterGapUntilItIsFilled() throws IOException {
         ackSender.setStoredVersion(7);
         startAckSender();

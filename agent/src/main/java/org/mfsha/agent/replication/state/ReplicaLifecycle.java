@@ -11,6 +11,7 @@ import org.mfsha.agent.replication.state.ReplicaState.OnDisk;
 import org.mfsha.agent.replication.state.ReplicaState.Receiving;
 import org.mfsha.agent.replication.state.ReplicaState.Serving;
 import org.mfsha.agent.serving.ActiveMaster;
+import org.mfsha.agent.storage.AcknowledgedPositionFile;
 import org.mfsha.agent.storage.ColdStartMarker;
 import org.mfsha.core.history.Position;
 
@@ -32,6 +33,7 @@ import org.mfsha.core.history.Position;
  */
 public final class ReplicaLifecycle {
     private final ColdStartMarker coldStart;
+    private final AcknowledgedPositionFile acknowledged;
     private final PeerTable peers;
     private volatile ReplicaState state = new NoData();
     private volatile String notReadyReason = "starting";
@@ -46,7 +48,8 @@ public final class ReplicaLifecycle {
      */
     public record PendingRollback(long version, CompletableFuture<DiskData> stopped) {}
 
-    public ReplicaLifecycle(PeerTable peers, ColdStartMarker coldStart) {
+    public ReplicaLifecycle(PeerTable peers, ColdStartMarker coldStart, AcknowledgedPositionFile acknowledged) {
+        this.acknowledged = acknowledged;
         this.coldStart = coldStart;
         this.peers = peers;
     }
@@ -136,6 +139,22 @@ public final class ReplicaLifecycle {
     /** Returns the record of whether this host has lost power. */
     public ColdStartMarker coldStart() {
         return coldStart;
+    }
+
+    /** Returns the record of the entries that this node has acknowledged, except on the current stream. */
+    public AcknowledgedPositionFile acknowledged() {
+        return acknowledged;
+    }
+
+    /**
+     * Records that the cluster may rely on the whole log of a node that does not follow a leader, such as a former
+     * leader. After a power failure, the files may show entries that they do not contain, so nothing is recorded.
+     */
+    public void acknowledgeOwnLog() {
+        ReplicaState current = state;
+        if (current.ifFollowing().isEmpty() && !coldStart.isCold()) {
+            acknowledged.include(current.position(), current.lineage());
+        }
     }
 
     /** Returns the MooseFS version of the followed leader's mfsmaster, or empty if it is unknown. */

@@ -36,6 +36,7 @@ import org.mfsha.agent.serving.promotion.PhaseTimer;
 import org.mfsha.agent.serving.promotion.Promotions;
 import org.mfsha.agent.serving.promotion.StandbyPromotion;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.storage.AcknowledgedPositionFile;
 import org.mfsha.agent.storage.ColdStartMarker;
 import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.core.NodeId;
@@ -135,8 +136,9 @@ final class ReplicaFromLeaderIT {
             var newer = new MasterRelease(new MooseVersion(installed.version().major(), 99, 0), installed.format());
             var peers = new PeerTable();
             peers.accept(LEADER, 1, PeerStatuses.ofLeaderWith(newer), true);
-            var lifecycle = new ReplicaLifecycle(
-                    peers, ColdStartMarker.open(host.config().local().dataPath()));
+            Path dataPath = host.config().local().dataPath();
+            var lifecycle =
+                    new ReplicaLifecycle(peers, ColdStartMarker.open(dataPath), new AcknowledgedPositionFile(dataPath));
             FollowedLeader leader = following(FIRST);
             new ReplicaThread(() -> {}).close(() -> lifecycle.follow(Optional.of(leader)));
             RejectedEntries rejections = host.store().rejectedEntries();

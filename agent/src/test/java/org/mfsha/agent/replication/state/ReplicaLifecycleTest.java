@@ -34,7 +34,7 @@ final class ReplicaLifecycleTest {
     void permitsOnlyTheListedTransitions(String path, String legal) throws IOException {
         new ReplicaThread(() -> {})
                 .close(() -> TRANSITIONS.forEach((name, transition) -> {
-                    var lifecycle = new ReplicaLifecycle(new PeerTable(), null);
+                    var lifecycle = new ReplicaLifecycle(new PeerTable(), null, null);
                     List.of(path.split(" "))
                             .forEach(step -> TRANSITIONS.get(step).accept(lifecycle));
                     ReplicaState before = lifecycle.state();
@@ -52,7 +52,7 @@ final class ReplicaLifecycleTest {
 
     @Test
     void refusesATransitionOnAnotherThread() {
-        assertThatThrownBy(() -> new ReplicaLifecycle(new PeerTable(), null).onScanned(null))
+        assertThatThrownBy(() -> new ReplicaLifecycle(new PeerTable(), null, null).onScanned(null))
                 .hasMessageContaining("only the thread replica-controller");
     }
 }
