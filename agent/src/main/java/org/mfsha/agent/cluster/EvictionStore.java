@@ -7,13 +7,14 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.List;
 import org.mfsha.agent.requests.EvictedSessions;
-import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.StateFormat;
 import org.mfsha.moosefs.files.DurableFile;
 
 /** Keeps this node's copy of the {@link EvictedSessions} in {@code DATA_PATH/evicted-sessions}. Thread-safe. */
 public final class EvictionStore {
     private static final Logger LOG = System.getLogger(EvictionStore.class.getName());
-    private static final String HEADER = "mfsha evicted-sessions 1";
+    private static final StateFormat<EvictedSessions> FORMAT =
+            new StateFormat<>("mfsha evicted-sessions 1", EvictedSessions.class);
 
     private final Path file;
     private volatile EvictedSessions known;
@@ -30,19 +31,11 @@ public final class EvictionStore {
 
     private static EvictedSessions read(Path file) {
         try {
-            List<String> lines = DurableFile.read(file).orElse(linesOf(EvictedSessions.NONE));
-            if (lines.size() != 2 || !lines.getFirst().equals(HEADER)) {
-                throw new IOException("its format is unknown");
-            }
-            return RecordJson.parse(EvictedSessions.class, lines.getLast());
-        } catch (IOException | IllegalArgumentException e) {
+            return FORMAT.read(file).stream().findFirst().orElse(EvictedSessions.NONE);
+        } catch (IOException e) {
             LOG.log(Level.WARNING, "ignoring {0}, and using the copies of the other nodes: {1}", file, e.getMessage());
             return EvictedSessions.NONE;
         }
-    }
-
-    private static List<String> linesOf(EvictedSessions sessions) {
-        return List.of(HEADER, RecordJson.toLine(sessions));
     }
 
     /** Returns the list. Does not block. */
@@ -59,7 +52,7 @@ public final class EvictionStore {
         EvictedSessions merged = known.merge(other);
         known = merged;
         if (!merged.equals(stored)) {
-            DurableFile.write(file, linesOf(merged));
+            DurableFile.write(file, FORMAT.lines(List.of(merged)));
             stored = merged;
         }
         return merged;

@@ -8,7 +8,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.StateFormat;
 import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.moosefs.files.DurableFile;
 
@@ -19,7 +19,8 @@ import org.mfsha.moosefs.files.DurableFile;
  */
 record TakeoverTotals(long epoch, Map<String, Long> byReason) {
     private static final Logger LOG = System.getLogger(TakeoverTotals.class.getName());
-    private static final String HEADER = "mfsha history-totals 1";
+    private static final StateFormat<TakeoverTotals> FORMAT =
+            new StateFormat<>("mfsha history-totals 1", TakeoverTotals.class);
 
     TakeoverTotals {
         byReason = Map.copyOf(byReason);
@@ -28,18 +29,18 @@ record TakeoverTotals(long epoch, Map<String, Long> byReason) {
     /** Loads the totals. A damaged file is only logged. */
     static TakeoverTotals load(Path file) {
         try {
-            List<String> lines = DurableFile.read(file).orElse(List.of());
-            if (lines.size() == 2 && lines.getFirst().equals(HEADER)) {
-                return RecordJson.parse(TakeoverTotals.class, lines.getLast());
+            List<TakeoverTotals> stored = FORMAT.read(file);
+            if (!stored.isEmpty()) {
+                return stored.getFirst();
             }
-        } catch (IOException | IllegalArgumentException e) {
+        } catch (IOException e) {
             LOG.log(Level.WARNING, "could not read {0}, so old takeovers are not counted: {1}", file, e.getMessage());
         }
         return new TakeoverTotals(0, Map.of());
     }
 
     void save(Path file) throws IOException {
-        DurableFile.write(file, List.of(HEADER, RecordJson.toLine(this)));
+        DurableFile.write(file, FORMAT.lines(List.of(this)));
     }
 
     /** Returns totals that also count the given takeovers up to a later epoch. */

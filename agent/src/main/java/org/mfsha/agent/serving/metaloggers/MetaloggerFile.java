@@ -5,15 +5,15 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 import org.mfsha.agent.status.KnownMetalogger;
-import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.StateFormat;
 import org.mfsha.moosefs.files.DurableFile;
 
 /** Stores the known metaloggers in {@code DATA_PATH/metaloggers}. Not thread-safe. */
 final class MetaloggerFile {
     private static final Logger LOG = System.getLogger(MetaloggerFile.class.getName());
-    private static final String HEADER = "mfsha metaloggers 1";
+    private static final StateFormat<KnownMetalogger> FORMAT =
+            new StateFormat<>("mfsha metaloggers 1", KnownMetalogger.class);
 
     private final Path file;
 
@@ -24,15 +24,8 @@ final class MetaloggerFile {
     /** Returns the stored entries. A damaged file is only logged, because the other candidates have them too. */
     List<KnownMetalogger> load() {
         try {
-            List<String> lines = DurableFile.read(file).orElse(List.of(HEADER));
-            if (lines.indexOf(HEADER) != 0) {
-                throw new IOException("the first line is not '" + HEADER + "'");
-            }
-            return lines.stream()
-                    .skip(1)
-                    .map(line -> RecordJson.parse(KnownMetalogger.class, line))
-                    .toList();
-        } catch (IOException | IllegalArgumentException e) {
+            return FORMAT.read(file);
+        } catch (IOException e) {
             LOG.log(Level.WARNING, "could not read {0}; the agent will write it again: {1}", file, e.getMessage());
             return List.of();
         }
@@ -40,9 +33,6 @@ final class MetaloggerFile {
 
     /** Replaces and fsyncs the file. */
     void save(List<KnownMetalogger> hosts) throws IOException {
-        DurableFile.rewrite(
-                file,
-                Stream.concat(Stream.of(HEADER), hosts.stream().map(RecordJson::toLine))
-                        .toList());
+        DurableFile.rewrite(file, FORMAT.lines(hosts));
     }
 }
