@@ -33,7 +33,7 @@ final class MountHealth {
 
     private record Place(String address, String mountPoint) {
         static Place of(Session session) {
-            return new Place(session.address(), session.mountPoint());
+            return new Place(session.address(), session.exactMountPoint());
         }
     }
 
@@ -75,7 +75,7 @@ final class MountHealth {
                 }
                 if (state == State.REFUSED || expected.contains(session.id())) {
                     peers.add(new UnavailablePeer(
-                            session.address(), session.address(), session.mountPoint(), state, before.since()));
+                            session.address(), session.address(), session.exactMountPoint(), state, before.since()));
                 }
             }
         }

@@ -320,7 +320,8 @@ function renderFileSystem(status) {
 
 function describePeers({ connected, absent, refused, unavailable }) {
   const named = unavailable.slice(0, MAX_NAMED_PEERS).map(peer => paragraph("note",
-    peer.host + ":" + peer.instance + ", " + peer.state.replace("-", " ") + " since " + formatTime(new Date(peer.since))));
+    peer.host + ":" + peer.instance.slice(0, 80).replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, "?")
+      + ", " + peer.state.replace("-", " ") + " since " + formatTime(new Date(peer.since))));
   return [paragraph("count", numberFormat.format(connected) + " connected"), ...unlessZero("bad", refused, "refused"),
     ...unlessZero("unusual", absent, "absent"), ...named, ...unlessZero("note", absent + refused - named.length, "more")];
 }

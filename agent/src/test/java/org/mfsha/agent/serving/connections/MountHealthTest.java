@@ -51,4 +51,27 @@ final class MountHealthTest {
                 .extracting(UnavailablePeer::name)
                 .containsExactly("web1:/mnt/mfs");
     }
+
+    @Test
+    void listsTheExactMountPointAndNamesItForDisplay() {
+        String exact = "/`\n\udce9" + "x".repeat(90);
+
+        assertThat(list(0, new Session(1, "10.0.0.1", "/short", false, exact))
+                        .mounts()
+                        .unavailable())
+                .singleElement()
+                .returns(exact, UnavailablePeer::instance)
+                .returns("web1:/???" + "x".repeat(76), UnavailablePeer::name);
+    }
+
+    @Test
+    void mountIsNotReplacedByOneThatOnlyLooksTheSame() {
+        var other = new Session(2, "10.0.0.2", "/mnt/?", true, "/mnt/\udce8");
+        list(0, new Session(1, "10.0.0.2", "/mnt/?", true, "/mnt/\udce9"), other);
+
+        assertThat(list(0, new Session(1, "10.0.0.2", "/mnt/?", false, "/mnt/\udce9"), other)
+                        .mounts()
+                        .absent())
+                .isOne();
+    }
 }
