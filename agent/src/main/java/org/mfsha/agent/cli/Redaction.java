@@ -1,11 +1,6 @@
 package org.mfsha.agent.cli;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.List;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Masks the text in a support bundle that this release has not written itself. Its own messages contain no secrets and
@@ -27,12 +22,6 @@ final class Redaction {
     /** A cluster key that an operator has pasted into a setting, where an error message may repeat it. */
     private static final Pattern KEY = Pattern.compile("[0-9a-fA-F]{64}");
 
-    /** The options of an export that are not secret (exports.c, exports_parseoptions; 3.0.117 and 4.59.2). */
-    private static final Pattern PUBLIC_OPTION =
-            Pattern.compile("r[ow]|read(only|write)|alldirs|dynamicip|ignoregid|admin"
-                    + "|(map(root|all)|minversion|m(in|ax)(goal|trashtime"
-                    + "|trashretention)|umask|disable|sclassgroups)=\\S*");
-
     private Redaction() {}
 
     /** Masks the output of hooks, cluster keys, and the file names that earlier releases have logged. */
@@ -40,21 +29,8 @@ final class Redaction {
         return QUOTED.matcher(KEY.matcher(text).replaceAll(MASK)).replaceAll("$1" + MASK);
     }
 
-    /**
-     * Masks the directory of a line of mfsexports.cfg, and all options that are not known to be public, because a
-     * misspelled password is still a secret. The line is {@code ADDRESS DIRECTORY OPTIONS} or {@code DEFAULTS OPTIONS}.
-     */
+    /** Masks the directory in a line of mfsexports.cfg whose passwords are already masked. */
     static String export(String line) {
-        Deque<String> fields = new ArrayDeque<>(List.of(line.strip().split("\\s+")));
-        String start = fields.remove();
-        if (!start.equalsIgnoreCase("DEFAULTS") && !fields.isEmpty()) {
-            String directory = fields.remove();
-            start += " " + (directory.matches("[/.]") ? directory : "DIRECTORY");
-        }
-        return fields.isEmpty()
-                ? start
-                : Stream.of(String.join(" ", fields).split(","))
-                        .map(option -> PUBLIC_OPTION.matcher(option).matches() ? option : MASK)
-                        .collect(Collectors.joining(",", start + " ", ""));
+        return line.replaceFirst("^(\\S+) /\\S+", "$1 DIRECTORY");
     }
 }

@@ -131,7 +131,8 @@ final class SupportBundleCommand extends AgentCommand {
         MasterFiles files = new ConfigReader().readMasterFiles(agent.configFile());
         return settings.significantLines(settings.read(files.cfg()).orElse("")).stream()
                 .map(line -> line.replaceFirst("\\s*#.*", ""))
-                .map(line -> settings == SettingsFile.EXPORTS ? Redaction.export(line) : SettingsFile.redacted(line))
+                .map(settings::redacted)
+                .map(line -> settings == SettingsFile.EXPORTS ? Redaction.export(line) : line)
                 .collect(Collectors.joining("\n"));
     }
 

@@ -7,9 +7,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Splits a configuration file into keys and values with their line numbers; see {@link Definition} for the syntax. */
 final class ConfigParser {
+    /** Text that is copied from a web page often has these, and a path with one would name a new directory. */
+    private static final Pattern INVISIBLE_EDGE = Pattern.compile("^[\\p{Z}\\p{Cf}]|[\\p{Z}\\p{Cf}](?:$|#)");
+
     private ConfigParser() {}
 
     record Entry(int line, String value) {}
@@ -32,8 +36,8 @@ final class ConfigParser {
         Optional<Definition> definition = Definition.parse(line);
         Optional<Key<?>> key = definition.flatMap(found -> Key.byName(found.name()));
         if (definition.isEmpty()) {
-            problems.add(new ConfigProblem(
-                    file, number, "invalid line: " + truncate(line), "use KEY = VALUE, or start a comment with #"));
+            // The line is not quoted, because it may be the cluster key.
+            problems.add(new ConfigProblem(file, number, "invalid line", "use KEY = VALUE, or start a comment with #"));
         } else if (key.isEmpty()) {
             problems.add(unknownKey(file, number, truncate(definition.get().name())));
         } else {
@@ -50,6 +54,13 @@ final class ConfigParser {
         if (value.indexOf('\uFFFD') >= 0) {
             return Optional.of(
                     new ConfigProblem(file, number, name + " has a value that is not UTF-8", "save the file as UTF-8"));
+        }
+        if (!isQuoted && INVISIBLE_EDGE.matcher(value).find()) {
+            return Optional.of(new ConfigProblem(
+                    file,
+                    number,
+                    name + " has a no-break space or another invisible character beside its value",
+                    "type the line again, or enclose the value in quotes if that character belongs to it"));
         }
         if (!isQuoted && Definition.isAmbiguousWithoutQuotes(value)) {
             return Optional.of(new ConfigProblem(

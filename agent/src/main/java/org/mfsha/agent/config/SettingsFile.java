@@ -37,9 +37,6 @@ public enum SettingsFile {
             + "|WORKING_(USER|GROUP)|SYSLOG_IDENT|LOCK_MEMORY|NICE_LEVEL|FILE_UMASK|DISABLE_OOM_KILLER"
             + "|LIMIT_GLIBC_MALLOC_ARENAS");
 
-    /** Matches passwords and authentication codes, including those in misspelled options, which mfsmaster ignores. */
-    private static final Pattern SECRET = Pattern.compile("(?i)(^AUTH_CODE = ).*|((?:pas|pw|md5)\\w*=)[^,]*");
-
     private final String defaultName;
     private final String key;
 
@@ -170,8 +167,12 @@ public enum SettingsFile {
                 .toList();
     }
 
-    /** Returns a line from {@link #significantLines} with passwords and authentication codes masked. */
-    public static String redacted(String line) {
-        return SECRET.matcher(line).replaceAll("$1$2(not shown)");
+    /** Returns a line from {@link #significantLines} without anything that could be a password. */
+    public String redacted(String line) {
+        return switch (this) {
+            case EXPORTS -> Secrets.maskExport(line);
+            case MASTER -> Secrets.maskSetting(line);
+            case TOPOLOGY, IP_MAP -> line;
+        };
     }
 }

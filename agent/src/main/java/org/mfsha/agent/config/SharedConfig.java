@@ -117,8 +117,8 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
                     added.add(line);
                 }
             }
-            removed.forEach(line -> changes.add(file.defaultName() + ": - " + SettingsFile.redacted(line)));
-            added.forEach(line -> changes.add(file.defaultName() + ": + " + SettingsFile.redacted(line)));
+            removed.forEach(line -> changes.add(file.defaultName() + ": - " + file.redacted(line)));
+            added.forEach(line -> changes.add(file.defaultName() + ": + " + file.redacted(line)));
             if (removed.isEmpty() && added.isEmpty()) {
                 changes.add(file.defaultName() + ": the order of the lines changes");
             }

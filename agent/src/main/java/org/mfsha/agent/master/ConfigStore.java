@@ -19,6 +19,7 @@ import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.moosefs.config.ChangelogSaveMode;
 import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.config.MasterConfigFile.IgnoredLine;
 import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
@@ -247,15 +248,22 @@ public final class ConfigStore {
                 copy);
     }
 
-    /** Fails if mfsmaster would ignore a line of the configuration's mfsmaster.cfg, which it may do silently. */
+    /**
+     * Fails if mfsmaster would ignore a line of the configuration's mfsmaster.cfg, which it may do silently. The
+     * message quotes no part of that line, which may be a password.
+     */
     public void checkSyntax(SharedConfig config) throws IOException {
         MasterConfigFile file = masterCfg(config);
-        Optional<MasterConfigFile.IgnoredLine> ignored = file.ignoredLines().findFirst();
-        if (ignored.isPresent()) {
-            // The numbers of the lines differ from those in the operator's file.
-            throw new IOException("mfsmaster.cfg: the line that starts with \""
-                    + ignored.get().firstWord() + "\" " + ignored.get().defect()
-                    + ", so mfsmaster would ignore it; correct or delete it");
+        Optional<String> defect = file.ignoredLines().map(IgnoredLine::defect).findFirst();
+        if (defect.isPresent()) {
+            // Only the operator's file has the numbers that an editor shows. Another node's file may be the source.
+            String line = hostSettings()
+                    .ignoredLines()
+                    .filter(own -> own.defect().equals(defect.get()))
+                    .map(own -> masterCfg + ": line " + own.number())
+                    .findFirst()
+                    .orElse("mfsmaster.cfg: a line");
+            throw new IOException(line + " " + defect.get() + ", so mfsmaster would ignore it; correct or delete it");
         }
         if (ChangelogSaveMode.isInvalid(file)) {
             throw new IOException("mfsmaster.cfg: CHANGELOG_SAVE_MODE is not 0, 1 or 2; correct or delete it");

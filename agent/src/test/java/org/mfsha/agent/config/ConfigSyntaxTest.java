@@ -2,6 +2,7 @@ package org.mfsha.agent.config;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -94,6 +95,14 @@ final class ConfigSyntaxTest {
     @ValueSource(strings = {"/srv/mfsha# comment", "\"/srv/mfsha", "'/srv/mfsha' b"})
     void rejectsAmbiguousValue(String value) {
         assertThatThrownBy(() -> read("DATA_PATH = " + value)).hasMessageContaining("mfsha.cfg:1: ", "quote");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\u00a0/srv/mfsha", "/srv/mfsha\u00a0", "/srv/mfsha\u200b # note", "/srv/mfsha\u00a0#note"})
+    void rejectsInvisibleCharacterBesideValue(String value) {
+        String bytes = new String(value.getBytes(UTF_8), ISO_8859_1);
+
+        assertThatThrownBy(() -> read("DATA_PATH = " + bytes)).hasMessageContainingAll("mfsha.cfg:1: ", "invisible");
     }
 
     @Test

@@ -1,19 +1,23 @@
 package org.mfsha.agent.master;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.EnumSet;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.core.replica.SynchronousStandbys;
 
-/** Tests which IDs the store keeps for the accounts in the exports. */
+/** Tests which IDs the store keeps for the accounts in the exports, and its check of the syntax. */
 final class ConfigStoreTest {
     private static final ExportAccounts FIRST = ExportAccounts.decode(List.of("account USER 1:1 web"));
     private static final ExportAccounts SECOND = ExportAccounts.decode(List.of("account USER 2:2 web"));
@@ -87,5 +91,16 @@ final class ConfigStoreTest {
         assertThat(SettingsFile.EXPORTS.significantLines("* / rw\r\n* . rw\r\n"))
                 .isEqualTo(lines);
         assertThat(SettingsFile.EXPORTS.significantLines("* / rw\r* . rw\r")).isNotEqualTo(lines);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"hunter2", "hunter2==", "hunter2 # the code"})
+    void namesAnIgnoredLineOnlyByItsNumberInTheOperatorsFile(String line) throws IOException {
+        Path cfg = directory.resolve("mfsmaster.cfg");
+        Files.writeString(cfg, "AUTH_CODE =\n" + line + "\n", StandardOpenOption.APPEND);
+
+        assertThatThrownBy(() -> store.checkSyntax(store.readOperatorFiles()))
+                .hasMessageStartingWith(cfg + ": line 5 ")
+                .hasMessageNotContaining("hunter2");
     }
 }

@@ -271,8 +271,8 @@ final class SharedConfigurationIT {
 
     @Test
     void redactsPasswordsAndAuthenticationCodes() {
-        assertThat(SettingsFile.redacted("* / rw,password=hunter2,md5pass=0123,alldirs"))
+        assertThat(SettingsFile.EXPORTS.redacted("* / rw,password=hunter2,md5pass=0123,alldirs"))
                 .isEqualTo("* / rw,password=(not shown),md5pass=(not shown),alldirs");
-        assertThat(SettingsFile.redacted("AUTH_CODE = hunter2")).isEqualTo("AUTH_CODE = (not shown)");
+        assertThat(SettingsFile.MASTER.redacted("AUTH_CODE = hunter2")).isEqualTo("AUTH_CODE = (not shown)");
     }
 }

@@ -10,7 +10,6 @@ import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -59,7 +58,6 @@ public final class MasterConfigFile {
     public static final int MAX_BYTES = BoundedInput.MIB;
 
     private static final Pattern LINE = Pattern.compile("[^\n]*+\n|[^\n]++");
-    private static final Pattern WORD = Pattern.compile("\\w{1,60}");
 
     private static final String REPLACED_PREFIX = "# replaced by mfsha: ";
 
@@ -70,10 +68,9 @@ public final class MasterConfigFile {
      * A line with text that the daemon ignores, although it is not a comment.
      *
      * @param number the number of the line, from 1
-     * @param firstWord may be a secret, if the line has no key
      * @param defect completes the sentence "line N ...", and quotes nothing
      */
-    public record IgnoredLine(int number, String firstWord, String defect) {}
+    public record IgnoredLine(int number, String defect) {}
 
     private final List<ConfigLine> lines;
 
@@ -181,15 +178,9 @@ public final class MasterConfigFile {
 
     /** Returns the lines whose text the daemon ignores, which it often does without a warning. */
     public Stream<IgnoredLine> ignoredLines() {
-        return IntStream.range(0, lines.size()).boxed().flatMap(index -> {
-            ConfigLine line = lines.get(index);
-            return line.defect().stream().map(defect -> new IgnoredLine(index + 1, firstWord(line.text()), defect));
-        });
-    }
-
-    private static String firstWord(String text) {
-        Matcher word = WORD.matcher(text);
-        return word.find() ? word.group() : "";
+        return IntStream.range(0, lines.size())
+                .boxed()
+                .flatMap(index -> lines.get(index).defect().stream().map(defect -> new IgnoredLine(index + 1, defect)));
     }
 
     /** Returns a copy followed by the lines of another file that define the selected keys. */

@@ -2,7 +2,6 @@ package org.mfsha.moosefs.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.tuple;
 
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -96,9 +95,7 @@ class MasterConfigFileTest {
         var file = MasterConfigFile.parse(
                 "\357\273\277# note\r\n # a\n\nAUTH_CODE secret\nA = 1\rB = 2\n# c\rC = 3\nd = 4");
 
-        assertThat(file.ignoredLines())
-                .extracting(IgnoredLine::number, IgnoredLine::firstWord)
-                .containsExactly(tuple(4, "AUTH_CODE"), tuple(5, "A"), tuple(6, "c"), tuple(7, "d"));
+        assertThat(file.ignoredLines()).extracting(IgnoredLine::number).containsExactly(4, 5, 6, 7);
         assertThat(file.values()).isEqualTo(Map.of("A", "1", "d", "4"));
     }
 
