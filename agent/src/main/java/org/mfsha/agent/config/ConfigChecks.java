@@ -272,6 +272,12 @@ final class ConfigChecks {
         } else if (!host.hasInterface(virtualIp.interfaceName())) {
             String message = "interface " + virtualIp.interfaceName() + " does not exist on this host";
             settings.report(Key.INTERFACE, message, "set INTERFACE to one of the interfaces listed by `ip address`");
+        } else if (host.hasOtherArp(virtualIp.interfaceName())) {
+            settings.report(
+                    Key.INTERFACE,
+                    "interface " + virtualIp.interfaceName()
+                            + " is not Ethernet, so mfsha cannot announce the virtual IP on it",
+                    "use a virtual IP on an Ethernet interface, or a routed one with INTERFACE = lo");
         } else if (!virtualIp.isRouted()) {
             checkSubnet(virtualIp);
         } else if (virtualIp.prefixLength() != Integer.SIZE) {

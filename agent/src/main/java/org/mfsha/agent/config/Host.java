@@ -72,6 +72,9 @@ public interface Host {
 
     boolean hasInterface(String name);
 
+    /** Returns whether an interface needs ARP but is not Ethernet, so that mfsha cannot announce an address on it. */
+    boolean hasOtherArp(String interfaceName);
+
     boolean isDirectory(Path path);
 
     boolean isExecutable(Path file);

@@ -12,6 +12,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import org.mfsha.linux.net.InterfaceAddresses;
 
 /** Implements {@link Host} by querying the network interfaces and the file system of the local machine. */
 final class LocalHost implements Host {
@@ -54,6 +55,16 @@ final class LocalHost implements Host {
             return NetworkInterface.getByName(name) != null;
         } catch (SocketException e) {
             LOG.log(System.Logger.Level.WARNING, "could not look up network interface " + name, e);
+            return false;
+        }
+    }
+
+    @Override
+    public boolean hasOtherArp(String interfaceName) {
+        try {
+            return InterfaceAddresses.hasOtherArp(interfaceName);
+        } catch (IOException e) {
+            LOG.log(System.Logger.Level.WARNING, "could not look up the type of the interface " + interfaceName, e);
             return false;
         }
     }

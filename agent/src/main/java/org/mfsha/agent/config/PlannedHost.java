@@ -24,6 +24,11 @@ record PlannedHost(Host host, Set<Path> newFiles) implements Host {
     }
 
     @Override
+    public boolean hasOtherArp(String interfaceName) {
+        return host.hasOtherArp(interfaceName);
+    }
+
+    @Override
     public boolean isDirectory(Path path) {
         return host.isDirectory(path);
     }

@@ -290,7 +290,8 @@ final class ConfigReaderTest {
                         first -> assertThat(first)
                                 .startsWith("5: unknown key LEASE_MILIS")
                                 .contains("did you mean LEASE_MILLIS?"),
-                        second -> assertThat(second).startsWith("6: invalid line: nonsense"),
+                        second ->
+                                assertThat(second).startsWith("6: invalid line").doesNotContain("nonsense"),
                         third -> assertThat(third).startsWith("7: VERIFY_HOURS = fast is not an integer"),
                         fourth -> assertThat(fourth)
                                 .startsWith("8: AGENT_PORT = 70000 is not an integer in the range 1 to 65535"));
@@ -341,6 +342,16 @@ final class ConfigReaderTest {
     void rejectsInvalidSetting(String line, String expected) throws Exception {
         assertThat(problems(VALID_CONFIG + line.formatted("x".repeat(100)) + "\n"))
                 .anyMatch(problem -> problem.contains(expected));
+    }
+
+    @Test
+    void rejectsVirtualIpOnInfiniBand() throws Exception {
+        host.addresses.add(FakeHost.assigned("ib0", "10.77.0.11", 24));
+
+        assertThat(problems(VALID_CONFIG + "INTERFACE = ib0\n"))
+                .singleElement()
+                .asString()
+                .contains("interface ib0 is not Ethernet", "INTERFACE = lo");
     }
 
     @ParameterizedTest

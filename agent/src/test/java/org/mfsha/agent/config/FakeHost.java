@@ -29,6 +29,11 @@ final class FakeHost implements Host {
     }
 
     @Override
+    public boolean hasOtherArp(String interfaceName) {
+        return interfaceName.startsWith("ib");
+    }
+
+    @Override
     public boolean isDirectory(Path path) {
         return !missing.contains(path);
     }

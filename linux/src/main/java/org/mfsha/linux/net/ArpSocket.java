@@ -44,8 +44,8 @@ public final class ArpSocket implements AutoCloseable {
      */
     public static ArpSocket open(String interfaceName) throws IOException {
         MacAddress mac = InterfaceAddresses.mac(interfaceName)
-                .orElseThrow(
-                        () -> new IOException(interfaceName + " is missing or has no ARP: use an Ethernet interface,"
+                .orElseThrow(() ->
+                        new IOException(interfaceName + " is missing or is not Ethernet: use an Ethernet interface,"
                                 + " or a routed virtual IP with INTERFACE = lo"));
         byte[] link = linkAddress(NetworkInterface.getByName(interfaceName).getIndex());
         NativeSocket socket =
@@ -93,7 +93,7 @@ public final class ArpSocket implements AutoCloseable {
 
     /**
      * Sends an ARP probe, a request without a sender IP address (RFC 5227, 2.1.1). Returns the MAC address of the
-     * owner; empty if no host replied before the timeout.
+     * owner; empty if no other host replied before the timeout.
      */
     public Optional<MacAddress> probe(Inet4Address address, Duration timeout) throws IOException {
         Inet4Address unspecified = (Inet4Address) InetAddress.getByAddress(new byte[4]);
@@ -109,11 +109,16 @@ public final class ArpSocket implements AutoCloseable {
                     socket.receive(Duration.ofNanos(remaining)).flatMap(ArpPacket::parse);
             if (packet.isPresent()
                     && packet.get().senderIp().equals(address)
-                    && !packet.get().sender().equals(mac)) {
+                    && !isOwn(packet.get().sender())) {
                 return Optional.of(new ArpClaim(address, packet.get().sender()));
             }
         }
         return Optional.empty();
+    }
+
+    /** A second card of this host on the same switch receives the probe, and answers it for the host's addresses. */
+    private boolean isOwn(MacAddress sender) throws IOException {
+        return sender.equals(mac) || InterfaceAddresses.macs().contains(sender);
     }
 
     private void send(ArpPacket packet) throws IOException {

@@ -3,20 +3,19 @@ package org.mfsha.linux.net;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.NetworkInterface;
-import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.mfsha.linux.LinuxException;
 
 /** Queries the current addresses and link state of this host's network interfaces. */
 public final class InterfaceAddresses {
-    private static final int ETHERNET_ADDRESS_BYTES = 6;
 
     // Constants of rtnetlink(7).
     private static final short NEW_ADDRESS = 20;
@@ -96,12 +95,19 @@ public final class InterfaceAddresses {
                 && found.get().isUp();
     }
 
-    /** Returns the MAC address of the interface; empty if the interface does not exist or has no MAC address. */
+    /** Returns the MAC address of the interface; empty if the interface does not exist or is not Ethernet. */
     public static Optional<MacAddress> mac(String interfaceName) throws IOException {
-        Optional<NetworkInterface> found = find(interfaceName);
-        return found.isPresent()
-                ? Optional.ofNullable(found.get().getHardwareAddress()).map(MacAddress::of)
-                : Optional.empty();
+        return link(interfaceName).flatMap(NetworkDevice::mac);
+    }
+
+    /** Returns whether the interface exists, and needs ARP in a format that {@link ArpSocket} cannot send. */
+    public static boolean hasOtherArp(String interfaceName) throws IOException {
+        return link(interfaceName).filter(NetworkDevice::hasOtherArp).isPresent();
+    }
+
+    /** A name such as {@code eth0:1} is a label of an address on {@code eth0}. */
+    private static Optional<NetworkDevice> link(String interfaceName) throws IOException {
+        return NetworkDevice.named(interfaceName.split(":", 2)[0]);
     }
 
     /**
@@ -109,20 +115,16 @@ public final class InterfaceAddresses {
      * By default, Linux answers an ARP request for any local address on any interface (ip-sysctl.rst, arp_ignore).
      */
     public static List<MacAddress> macs() throws IOException {
-        List<MacAddress> withAddress = new ArrayList<>();
-        List<MacAddress> others = new ArrayList<>();
-        for (NetworkInterface each : NetworkInterface.networkInterfaces().toList()) {
-            try {
-                byte[] address = each.getHardwareAddress();
-                if (address != null && address.length == ETHERNET_ADDRESS_BYTES && each.isUp()) {
-                    (each.inetAddresses().anyMatch(Inet4Address.class::isInstance) ? withAddress : others)
-                            .add(MacAddress.of(address));
-                }
-            } catch (SocketException _) {
-                // The interface has been removed since it was listed.
-            }
-        }
-        return Stream.concat(withAddress.stream(), others.stream()).distinct().toList();
+        Set<String> withAddress = NetworkInterface.networkInterfaces()
+                .filter(each -> each.inetAddresses().anyMatch(Inet4Address.class::isInstance))
+                .map(NetworkInterface::getName)
+                .collect(Collectors.toSet());
+        return NetworkDevice.all().stream()
+                .filter(NetworkDevice::isUp)
+                .sorted(Comparator.comparing(link -> !withAddress.contains(link.name())))
+                .flatMap(link -> link.mac().stream())
+                .distinct()
+                .toList();
     }
 
     private static Optional<NetworkInterface> find(String interfaceName) throws IOException {

@@ -1,6 +1,7 @@
 package org.mfsha.linux.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.net.Inet4Address;
@@ -78,6 +79,47 @@ class AddressDiscoveryIT extends ConnectionFixture {
             Inet4Address free = (Inet4Address) InetAddress.getByName("10.0.0.77");
             assertThat(clientArp.probe(free, Duration.ofMillis(300))).isEmpty();
         }
+    }
+
+    /** The second card has no address at all, and is connected directly, so its reply is the first. */
+    @Test
+    void replyOfSecondCardIsNotAClaim() throws Exception {
+        network.ip(network.server(), "link", "add", "e1", "type", "veth", "peer", "name", "e2");
+        network.ip(network.server(), "link", "set", "e2", "addrgenmode", "none");
+        network.ip(network.server(), "address", "add", "10.0.1.1/24", "dev", "e1");
+        network.ip(network.server(), "link", "set", "e1", "up");
+        network.ip(network.server(), "link", "set", "e2", "up");
+
+        assertThat(onServer(() -> {
+                    try (ArpSocket arp = ArpSocket.open("e1")) {
+                        return arp.probe(Inet4Address.ofLiteral("10.0.1.1"), Duration.ofSeconds(1));
+                    }
+                }))
+                .isEmpty();
+    }
+
+    /** TUNSETLINK gives a tap device the type of InfiniBand, and its hardware addresses of 20 bytes. */
+    @Test
+    void refusesLinkWithLongHardwareAddresses() throws Exception {
+        String script = """
+                import fcntl, os, struct
+                TUNSETIFF, TUNSETPERSIST, TUNSETLINK = 0x400454CA, 0x400454CB, 0x400454CD
+                tap = os.open("/dev/net/tun", os.O_RDWR)
+                fcntl.ioctl(tap, TUNSETIFF, struct.pack("16sH22x", b"ib0", 2))
+                fcntl.ioctl(tap, TUNSETLINK, 32)
+                fcntl.ioctl(tap, TUNSETPERSIST, 1)
+                """;
+        Network.run(
+                Network.in(network.server(), List.of("python3", "-c", script)).toArray(String[]::new));
+        network.ip(network.server(), "link", "set", "ib0", "address", "80" + ":01".repeat(19), "up");
+        network.ip(network.server(), "address", "add", "10.0.2.1/24", "dev", "ib0");
+
+        assertThatThrownBy(() -> onServer(() -> ArpSocket.open("ib0")))
+                .hasMessageContaining("ib0 is missing or is not");
+        assertThat(onServer(() -> InterfaceAddresses.hasOtherArp("ib0"))).isTrue();
+        assertThat(onServer(() -> InterfaceAddresses.hasOtherArp("e0"))).isFalse();
+        assertThat(onServer(() -> InterfaceAddresses.hasOtherArp("lo"))).isFalse();
+        assertThat(onServer(InterfaceAddresses::macs)).hasSize(1);
     }
 
     @Test

@@ -17,8 +17,6 @@ import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.Processes;
 import org.mfsha.linux.net.ArpSocket;
-import org.mfsha.linux.net.InterfaceAddresses;
-import org.mfsha.linux.net.MacAddress;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TcpTickle;
 import org.mfsha.moosefs.wire.MasterProbe;
@@ -84,11 +82,8 @@ final class RealLeavingHost implements LeavingHost {
     @Override
     public Optional<String> otherOwnerOfVirtualIp() throws IOException {
         VirtualIpConfig first = config.virtualIps().getFirst();
-        List<MacAddress> own = InterfaceAddresses.macs();
         try (ArpSocket arp = ArpSocket.open(first.interfaceName())) {
-            return arp.probe(first.address(), ARP_TIMEOUT)
-                    .filter(owner -> !own.contains(owner))
-                    .map(Object::toString);
+            return arp.probe(first.address(), ARP_TIMEOUT).map(Object::toString);
         }
     }
 

@@ -42,6 +42,11 @@ final class FakeHostNetworks {
         }
 
         @Override
+        public boolean hasOtherArp(String interfaceName) {
+            return false;
+        }
+
+        @Override
         public boolean isDirectory(Path path) {
             return true;
         }
