@@ -166,7 +166,7 @@ final class InitCommand extends BaseCommand {
     }
 
     private void permitImport(Config config, PrintWriter out) throws IOException, CommandException, SetupException {
-        HostSetup.requireStationaryChunkservers(config);
+        HostSetup.requireMovableVirtualIp(config);
         Optional<String> warning = MetadataImport.warning(config);
         if (warning.isPresent()) {
             DataLossOptions.confirm(

@@ -162,6 +162,13 @@ final class Hosts implements AutoCloseable {
         machine.run("systemctl", "restart", "lab-network");
     }
 
+    /** Connects a further card of a host, {@code eth1}, to the same switch. It gets no IPv4 address. */
+    void addSecondCard(String name) throws IOException, InterruptedException {
+        network.link("second-" + name, machine(name), "eth1");
+        network.run("ip", "link", "set", "second-" + name, "master", "eth0", "up");
+        machine(name).run("ip", "link", "set", "eth1", "up");
+    }
+
     /** Makes a candidate disappear without closing its connections. {@link #awaitReboot} starts it again. */
     void crash(String name) throws IOException, InterruptedException {
         network.isolate(machine(name));

@@ -119,6 +119,7 @@ public final class HostChecks {
                     new NameResolutionCheck(resolver.resolve(NameResolutionCheck.DEFAULT_MASTER_HOST), address)));
         }
         if (inUse.isPresent()) {
+            tryCheck("other failover managers", () -> FailoverManagerCheck.of(config));
             tryCheck(
                     "the programs that are tied to the virtual IP",
                     () -> MovingAddressCheck.of(config, agentState.beforeFirstLeader()));

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.mfsha.agent.admin.doctor.BootEdit;
+import org.mfsha.agent.admin.doctor.FailoverManagerCheck;
 import org.mfsha.agent.admin.doctor.MovingAddressCheck;
 import org.mfsha.agent.admin.doctor.StrandedPeersCheck;
 import org.mfsha.agent.admin.readiness.ConfigSync;
@@ -92,6 +93,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
         boolean running = master.isRunning();
         if (running) {
             requireStationaryChunkservers(caller);
+            requireNoFailoverManager();
         }
         String result =
                 cluster.isExternal() ? adoptByPromotion(request.force()) : adoptByElection(request.force(), caller);
@@ -115,6 +117,20 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
             throw new OperationException("could not adopt mfsmaster: " + refusal.get());
         }
         check.warning().ifPresent(text -> caller.progress("Warning: " + text));
+    }
+
+    /** The option --force does not skip this check, because two masters could then serve. */
+    private void requireNoFailoverManager() throws OperationException {
+        try {
+            Optional<String> refusal =
+                    FailoverManagerCheck.of(currentConfig.get()).refusal();
+            if (refusal.isPresent()) {
+                throw new OperationException("could not adopt mfsmaster: " + refusal.get());
+            }
+        } catch (IOException e) {
+            throw new OperationException(
+                    "could not adopt mfsmaster: the search for other failover managers failed: " + Failures.message(e));
+        }
     }
 
     private String adoptByPromotion(boolean force) throws OperationException {

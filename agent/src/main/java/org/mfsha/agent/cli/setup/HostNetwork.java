@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.mfsha.agent.admin.doctor.NameResolutionCheck;
 import org.mfsha.agent.admin.doctor.NameResolver;
 import org.mfsha.agent.config.Host;
@@ -64,6 +65,30 @@ public record HostNetwork(String hostName, Host host, NameResolver resolver, Add
                 .filter(address -> !address.isLoopbackAddress())
                 .map(candidates::contains)
                 .orElseGet(() -> candidates.stream().anyMatch(host::hasAddress));
+    }
+
+    /**
+     * Returns what the operator must change in DNS before the virtual IP leaves this host; empty if nothing.
+     *
+     * @param own the address that stays with this host
+     * @param namesInUse the names by which this host's own clients and services find the master
+     */
+    Optional<String> nameAdvice(List<Inet4Address> virtualIps, Inet4Address own, Stream<String> namesInUse) {
+        if (!nameMayPointTo(virtualIps)) {
+            return Optional.empty();
+        }
+        String master = NameResolutionCheck.DEFAULT_MASTER_HOST;
+        String virtualIp = virtualIps.getFirst().getHostAddress();
+        if (Stream.concat(Stream.of(master), namesInUse)
+                .anyMatch(name -> name.replaceFirst("\\..*", "").equalsIgnoreCase(hostName))) {
+            return Optional.of("Keep the name " + hostName + " at the virtual IP " + virtualIp
+                    + ", because clients find the master by it.\nGive this host another name, and point that to "
+                    + own.getHostAddress() + " in DNS or /etc/hosts.");
+        }
+        return Optional.of("Point the name " + hostName + " to " + own.getHostAddress()
+                + " in DNS or /etc/hosts, because its old address will move between the hosts."
+                + "\nClients and chunkservers must not use that name for the master. If " + master
+                + " is an alias of it, first give " + master + " its own entry for " + virtualIp + ".");
     }
 
     /** Returns the address of this host whose subnet contains the given address. */

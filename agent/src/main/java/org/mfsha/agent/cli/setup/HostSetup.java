@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.doctor.BootEdit;
 import org.mfsha.agent.admin.doctor.DoctorReport;
+import org.mfsha.agent.admin.doctor.FailoverManagerCheck;
 import org.mfsha.agent.admin.doctor.HostChecks;
 import org.mfsha.agent.admin.doctor.MovingAddressCheck;
 import org.mfsha.agent.admin.doctor.UnitsCheck;
@@ -38,6 +39,7 @@ import org.mfsha.agent.status.Severity;
 import org.mfsha.agent.storage.ProtectedPaths;
 import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.agent.workers.Failures;
+import org.mfsha.core.NodeKind;
 import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.MooseVersion;
 
@@ -78,8 +80,15 @@ public final class HostSetup implements SetupHost {
     }
 
     /** Plans the first node of a cluster, which supplies the metadata and the cluster key. */
-    public static HostSetup ofFirstNode(Path file, Map<String, String> settings)
+    public static HostSetup ofFirstNode(Path file, Map<String, String> given)
             throws SetupException, ConfigException, KeyException, IOException {
+        Optional<RunningMaster> master =
+                NewNode.isConfigured(file) ? Optional.empty() : RunningMaster.choose(RunningMaster.all(), file, given);
+        Map<String, String> settings =
+                master.map(found -> found.addPathsTo(given)).orElse(given);
+        if (master.isPresent()) {
+            master.get().requireKnownSettingsFiles();
+        }
         Path keyFile = ConfigReader.keyFile(settings);
         String key = Files.exists(keyFile) ? KeyFile.export(keyFile) : KeyFile.generate(new SecureRandom());
         NewNode node = NewNode.plan(file, settings, key, Map.of());
@@ -93,7 +102,7 @@ public final class HostSetup implements SetupHost {
         } else if (!ImportPermit.of(node.config()).isGranted()) {
             throw NewNode.alreadySetUp(file, "it may not import metadata");
         }
-        requireStationaryChunkservers(node.config());
+        requireMovableVirtualIp(node.config());
         var setup = new HostSetup(node, true);
         setup.planAdoption();
         setup.planConfiguration();
@@ -114,7 +123,7 @@ public final class HostSetup implements SetupHost {
         Map<String, String> settings = NodeJoin.settings(HostNetwork.ofThisHost(), token, name, overrides);
         Map<Path, String> files = NodeJoin.missingFiles(token, settings);
         var setup = new HostSetup(NewNode.plan(file, settings, token.key(), files), false);
-        requireStationaryChunkservers(setup.config);
+        requireMovableVirtualIp(setup.config);
         setup.planMasterUnit(); // This comes first, because the copied files could allow that unit to start.
         files.forEach(setup::planCopy);
         setup.planConfiguration();
@@ -122,9 +131,12 @@ public final class HostSetup implements SetupHost {
         return setup;
     }
 
-    /** Fails, and names the line to change, if a chunkserver could be reached through a virtual IP. */
-    public static void requireStationaryChunkservers(Config config) throws SetupException, IOException {
-        Optional<String> refusal = MovingAddressCheck.of(config, true).refusal();
+    /** Fails, and names the file to change, if a failover manager or a chunkserver is tied to a virtual IP. */
+    public static void requireMovableVirtualIp(Config config) throws SetupException, IOException {
+        Optional<String> refusal = FailoverManagerCheck.of(config).refusal();
+        if (refusal.isEmpty()) {
+            refusal = MovingAddressCheck.of(config, true).refusal();
+        }
         if (refusal.isPresent()) {
             throw new SetupException(refusal.get());
         }
@@ -202,12 +214,16 @@ public final class HostSetup implements SetupHost {
 
     /** Returns whether the host lacks its own address, or would get only the virtual IP at its next boot. */
     private boolean isNew(Inet4Address own) throws IOException {
-        return !Host.local().hasAddress(own)
-                || (hasVirtualIpAtBoot() && BootEdit.filesWith(own).isEmpty());
+        return !Host.local().hasAddress(own) || (hasVirtualIpAtBoot() && !BootEdit.isAssignedAtBoot(own));
     }
 
     private boolean hasVirtualIpAtBoot() throws IOException {
-        return !BootEdit.filesWith(config.virtualIpAddresses().getFirst()).isEmpty();
+        for (Inet4Address virtualIp : config.virtualIpAddresses()) {
+            if (BootEdit.isAssignedAtBoot(virtualIp)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private void planAddresses() throws IOException {
@@ -286,7 +302,7 @@ public final class HostSetup implements SetupHost {
                                 log.addFile(delay.file(), ""); // The file is empty once the edit is undone.
                             }
                             log.add(SetupLog.Kind.DELAY, path);
-                            delay.set();
+                            delay.set(config.master().program());
                             log.add(SetupLog.Kind.RELOADED, path);
                         });
             }
@@ -363,11 +379,17 @@ public final class HostSetup implements SetupHost {
                     .filter(finding -> finding.severity() == Severity.CRITICAL)
                     .forEach(finding -> obstacles.add(finding.message()));
         }
+        String unit = UnitsCheck.unitOf(file);
+        if (hasReplica() && Programs.hasSystemd(file)) {
+            List<Path> written = List.of(
+                    config.master().cfg().resolveSibling(""), config.master().dataPath(), data);
+            SetupRules.sandboxObstacle(unit, Programs.property(unit, "ReadWritePaths"), written)
+                    .ifPresent(obstacles::add);
+        }
         if (!obstacles.isEmpty()) {
             throw new SetupException(String.join("\n", obstacles));
         }
         List<String> all = new ArrayList<>(changes());
-        String unit = UnitsCheck.unitOf(file);
         if (!Programs.succeeds("systemctl", "is-enabled", unit) || !Programs.succeeds("systemctl", "is-active", unit)) {
             all.add("enable and start the service " + unit);
         }
@@ -408,8 +430,8 @@ public final class HostSetup implements SetupHost {
             facts.put(Fact.HAS_METADATA, installation.hasMetadata());
             facts.put(Fact.OUTDATED_METADATA, installation.isMarked());
             facts.put(Fact.ADOPTION_PENDING, first && PendingAdoption.of(config).exists());
-            facts.put(Fact.VIRTUAL_IP_AT_BOOT, hasVirtualIpAtBoot());
         }
+        facts.put(Fact.VIRTUAL_IP_AT_BOOT, config.cluster().self().kind() != NodeKind.REMOTE && hasVirtualIpAtBoot());
         facts.values().removeIf(holds -> !holds);
         return facts.keySet();
     }

@@ -11,8 +11,14 @@ import org.mfsha.linux.Processes;
 /** Runs the programs with which the setup changes this host, and with which {@code mfsha leave} undoes that. */
 final class Programs {
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
+    private static final String PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
     private Programs() {}
+
+    /** Returns whether a program's directory is among those in which a command without a path is searched. */
+    static boolean isInPath(Path program) {
+        return List.of(PATH.split(":", -1)).contains(String.valueOf(program.getParent()));
+    }
 
     /** Returns whether systemd runs, and has a unit for an agent with this configuration file. */
     static boolean hasSystemd(Path configFile) {
@@ -28,7 +34,7 @@ final class Programs {
         var builder = new ProcessBuilder("/usr/bin/env").directory(new File("/"));
         builder.command().addAll(List.of(command));
         builder.environment().clear();
-        builder.environment().put("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
+        builder.environment().put("PATH", PATH);
         // Debian's update-rc.d would reload systemd in spite of --no-reload.
         builder.environment().put("SYSTEMCTL_SKIP_SYSV", "1");
         return builder;

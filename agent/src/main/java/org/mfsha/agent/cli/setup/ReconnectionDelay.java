@@ -63,13 +63,14 @@ record ReconnectionDelay(Path file) {
         return isSet(read());
     }
 
-    void set() throws IOException, InterruptedException {
-        writeAndReload(edited(read()));
+    /** @param masterProgram mfsmaster, beside which the chunkserver's program is usually installed */
+    void set(Path masterProgram) throws IOException, InterruptedException {
+        writeAndReload(edited(read()), masterProgram);
     }
 
-    void restore() throws IOException, InterruptedException {
+    void restore(Path masterProgram) throws IOException, InterruptedException {
         if (Files.exists(file)) {
-            writeAndReload(restored(read()));
+            writeAndReload(restored(read()), masterProgram);
         }
     }
 
@@ -82,7 +83,7 @@ record ReconnectionDelay(Path file) {
         }
     }
 
-    private void writeAndReload(String text) throws IOException, InterruptedException {
+    private void writeAndReload(String text, Path masterProgram) throws IOException, InterruptedException {
         Content content = Content.of(text, StandardCharsets.ISO_8859_1);
         if (Files.exists(file)) {
             DurableFile.replaceContent(file, content);
@@ -94,9 +95,11 @@ record ReconnectionDelay(Path file) {
             });
             DurableFile.fsyncParent(file);
         }
+        Path sibling = masterProgram.resolveSibling(PROGRAM);
+        String program = Programs.isInPath(sibling) || !Files.isExecutable(sibling) ? PROGRAM : sibling.toString();
         // The command "test" succeeds if the service is running.
-        if (file.endsWith(PROGRAM + ".cfg") && Programs.succeeds(PROGRAM, "-c", file.toString(), "test")) {
-            Programs.run(PROGRAM, "-c", file.toString(), "reload");
+        if (file.endsWith(PROGRAM + ".cfg") && Programs.succeeds(program, "-c", file.toString(), "test")) {
+            Programs.run(program, "-c", file.toString(), "reload");
         }
     }
 }

@@ -1,6 +1,8 @@
 package org.mfsha.agent.cli.setup;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -9,8 +11,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.mfsha.agent.admin.doctor.BootEdit;
 import org.mfsha.agent.admin.doctor.DoctorReport;
+import org.mfsha.agent.admin.doctor.MountEntry;
 import org.mfsha.agent.admin.doctor.MovingAddressCheck;
 import org.mfsha.agent.admin.doctor.UnitsCheck;
 import org.mfsha.agent.config.Config;
@@ -22,6 +26,7 @@ import org.mfsha.agent.master.OutdatedInstallation;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.Severity;
 import org.mfsha.core.NodeKind;
+import org.mfsha.moosefs.config.MasterConfigFile;
 
 /**
  * Formats the output of {@code mfsha init} and {@code mfsha join}: the changes, the doctor's findings, and what is left
@@ -128,13 +133,10 @@ public final class SetupReport {
         List<String> steps = new ArrayList<>(earlier);
         if (first.awaitsAdoption()) {
             BootEdit.required(config).ifPresent(steps::add);
-            HostNetwork network = HostNetwork.ofThisHost();
-            if (network.nameMayPointTo(config.virtualIpAddresses())) {
-                steps.add("Point the name " + network.hostName() + " to "
-                        + config.cluster().self().masterAddress().getHostAddress()
-                        + " in DNS or /etc/hosts, because its old address will move between the hosts."
-                        + "\nClients and chunkservers must not use that name for the master.");
-            }
+            HostNetwork.ofThisHost()
+                    .nameAdvice(
+                            config.virtualIpAddresses(), config.cluster().self().masterAddress(), masterNames(config))
+                    .ifPresent(steps::add);
             steps.add("Run `mfsha adopt` on this host. Until then, your mfsmaster serves, also after a reboot.");
         }
         List<String> outside = MasterPeers.chunkserversOutsideCluster(config);
@@ -151,6 +153,22 @@ public final class SetupReport {
         return IntStream.range(0, steps.size())
                 .mapToObj(i -> "\n  " + (i + 1) + ". " + steps.get(i).replace("\n", "\n     "))
                 .collect(Collectors.joining("", "What is left to do:", PLACEHOLDERS));
+    }
+
+    /** Returns the names by which the mounts, the chunkserver and the metalogger of this host find their master. */
+    private static Stream<String> masterNames(Config config) throws IOException {
+        List<String> names = new ArrayList<>();
+        for (String mount : Files.readAllLines(Path.of("/proc/mounts"), StandardCharsets.ISO_8859_1)) {
+            String[] fields = mount.split(" ", -1);
+            MountEntry.masterOf(fields[0], fields[2]).ifPresent(names::add);
+        }
+        for (String name : List.of("mfschunkserver.cfg", "mfsmetalogger.cfg")) {
+            Path cfg = config.master().cfg().resolveSibling(name);
+            if (Files.exists(cfg)) {
+                MasterConfigFile.read(cfg).value("MASTER_HOST").ifPresent(names::add);
+            }
+        }
+        return names.stream();
     }
 
     private static String summary(HostSetup setup, List<Problem> findings) throws KeyException {

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Guide;
 
@@ -71,6 +72,24 @@ final class SetupRules {
                     + (first ? ", or start mfsmaster if it is to be adopted" : ""));
         }
         return found;
+    }
+
+    /**
+     * Returns an obstacle if the unit's {@code ProtectSystem=full} would keep the agent from writing to a directory.
+     *
+     * @param readWritePaths the value of that property, as {@code systemctl show} prints it
+     */
+    static Optional<String> sandboxObstacle(String unit, String readWritePaths, List<Path> directories) {
+        List<String> writable = Stream.of(readWritePaths.strip().split("\\s+", -1))
+                .map(path -> path.replaceFirst("^[-+]+", ""))
+                .toList();
+        return directories.stream()
+                .filter(directory -> directory.startsWith("/usr") || directory.startsWith("/etc"))
+                .filter(directory -> writable.stream().noneMatch(directory::startsWith))
+                .map(directory -> "-" + directory)
+                .reduce((first, second) -> first + " " + second)
+                .map(paths -> "the service " + unit + " may not write to all directories that it needs: run `systemctl"
+                        + " edit " + unit + "`, and add the lines `[Service]` and `ReadWritePaths=" + paths + "`");
     }
 
     /** Returns an obstacle if two candidates have different versions of MooseFS. A witness has no version. */

@@ -47,7 +47,7 @@ record SetupUndo(Config config, SetupLog log, Scope scope, Consumer<String> outp
                 if (scope == Scope.NONE) {
                     output.accept("Kept " + ReconnectionDelay.SETTING + " in " + file + ", for the remaining cluster.");
                 } else {
-                    new ReconnectionDelay(Path.of(file)).restore();
+                    new ReconnectionDelay(Path.of(file)).restore(config.master().program());
                     output.accept("Restored the reconnection delay in " + file + ".");
                 }
             }
@@ -104,7 +104,7 @@ record SetupUndo(Config config, SetupLog log, Scope scope, Consumer<String> outp
         }
         Optional<String> reason = reasonToKeep(
                 config.virtualIpAddresses().contains(address),
-                !BootEdit.filesWith(address).isEmpty(),
+                BootEdit.isAssignedAtBoot(address),
                 !TcpConnections.established(
                                 Path.of("/proc/self"),
                                 each -> address.equals(each.local().getAddress()))
@@ -137,7 +137,7 @@ record SetupUndo(Config config, SetupLog log, Scope scope, Consumer<String> outp
     void checkBootConfiguration() {
         try {
             for (Inet4Address virtualIp : config.virtualIpAddresses()) {
-                if (BootEdit.filesWith(virtualIp).isEmpty()) {
+                if (!BootEdit.isAssignedAtBoot(virtualIp)) {
                     output.accept("WARNING: the boot configuration does not seem to assign "
                             + virtualIp.getHostAddress() + ". If clients use that address, add it before a reboot.");
                 }

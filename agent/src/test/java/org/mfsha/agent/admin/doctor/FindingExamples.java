@@ -61,7 +61,16 @@ public final class FindingExamples {
                 new AgentCheck(Optional.of(afterColdStart()), "", true),
                 new KeyCheck("", false, "could not read /etc/mfs/mfsha.key"),
                 new VoterStateCheck(DATA_PATH, "tmpfs"),
-                new BootAddressCheck(VIRTUAL_IP, List.of(Path.of("/etc/network/interfaces"))),
+                new BootAddressCheck(
+                        VIRTUAL_IP,
+                        List.of(new Assignment(
+                                AddressSyntax.IFUPDOWN,
+                                Path.of("/etc/network/interfaces"),
+                                List.of(2),
+                                true,
+                                Optional.empty()))),
+                new FailoverManagerCheck(List.of(
+                        new FailoverManagerCheck.Owner("keepalived", VIRTUAL_IP, "/etc/keepalived/keepalived.conf"))),
                 BootMountCheckTest.check("mfsmount /mnt/mfs fuse _netdev 0 0", "app.service"),
                 new CopiesCheck(1_200, 30),
                 SilenceCheck.of("no-leader"),

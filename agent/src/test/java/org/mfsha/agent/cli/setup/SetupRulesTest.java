@@ -2,6 +2,7 @@ package org.mfsha.agent.cli.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -55,5 +56,18 @@ final class SetupRulesTest {
         assertThat(SetupRules.versionObstacle(version, version)).isEmpty();
         assertThat(SetupRules.versionObstacle(version, Optional.empty())).isEmpty();
         assertThat(SetupRules.versionObstacle(version, Optional.of("4.59.2"))).isPresent();
+    }
+
+    @Test
+    void namesTheDirectoriesThatTheSandboxProtects() {
+        List<Path> directories = Stream.of("/etc/mfs", "/opt/mfs/var", "/usr/local/var/mfs", "/usr/local/mfs/etc")
+                .map(Path::of)
+                .toList();
+
+        assertThat(SetupRules.sandboxObstacle("mfsha", "/etc/mfs -/usr/local/var", directories)
+                        .orElseThrow())
+                .endsWith("`ReadWritePaths=-/usr/local/mfs/etc`");
+        assertThat(SetupRules.sandboxObstacle("mfsha", "/etc/mfs -/usr/local", directories))
+                .isEmpty();
     }
 }
