@@ -65,7 +65,10 @@ final class InheritedLocks {
     /** Time for a client to end its write after the last absent chunkserver has reconnected. */
     static final long RESUME_TIMEOUT = Duration.ofSeconds(2).toNanos();
 
-    /** How long snapshots wait for the writes that take locks over. It covers the reconnection of the chunkservers. */
+    /**
+     * How long snapshots wait for the writes that take locks over. It covers the reconnection of the chunkservers, and
+     * is extended while they register, because those writes cannot succeed earlier.
+     */
     static final long SNAPSHOT_TIMEOUT = Duration.ofSeconds(15).toNanos();
 
     private enum State {
@@ -119,6 +122,7 @@ final class InheritedLocks {
     private final Set<Long> unmounted = new HashSet<>();
 
     private long stallPossibleUntil;
+    private long snapshotsWaitUntil;
     private boolean allShared;
 
     /** @param changelogComplete whether the changelog contains every entry that the previous master acknowledged */
@@ -126,6 +130,7 @@ final class InheritedLocks {
         this.inherited = inherited;
         this.startedAt = now;
         this.stallPossibleUntil = now;
+        this.snapshotsWaitUntil = now + SNAPSHOT_TIMEOUT;
         long[] sessions =
                 inherited.sessions().stream().mapToLong(id -> id).sorted().toArray();
         // Thousands of mounts may write to one file, so the owners of similar locks are computed only once.
@@ -228,7 +233,7 @@ final class InheritedLocks {
      */
     boolean admitsSnapshot(Sessions sessions, long now) {
         boolean writesWait = !allShared
-                && now - startedAt < SNAPSHOT_TIMEOUT
+                && now - snapshotsWaitUntil < 0
                 && bySlot.values().stream()
                         .filter(lock -> lock.state == State.HELD && canBeFenced(lock))
                         .anyMatch(lock -> lock.blocksWriter || !sessions.haveHadTimeToReconnect(now));
@@ -313,6 +318,9 @@ final class InheritedLocks {
     List<Lock> expire(Sessions sessions, Registration.Progress registration, long now) {
         if (registration.chunkserverAbsent()) {
             stallPossibleUntil = now + RESUME_TIMEOUT;
+        }
+        if (!registration.finished() && now + RESUME_TIMEOUT - snapshotsWaitUntil > 0) {
+            snapshotsWaitUntil = now + RESUME_TIMEOUT;
         }
         List<Lock> due = new ArrayList<>();
         for (Lock lock : List.copyOf(byChunk.values())) {

@@ -349,6 +349,27 @@ final class InheritedLocksTest {
         second.assertMasterReceived(onSourceAndName(468, 1, FILE, "copy"));
     }
 
+    /** The check of their copies can keep all chunkservers from registering for longer than the usual timeout. */
+    @Test
+    void snapshotWaitsForAResentWriteWhileNoChunkserverHasRegistered() {
+        var held = new Scenario(OPEN_IN_BOTH_SESSIONS, openWrite(CHUNK, FILE, false));
+        held.registration = Scenario.NO_CHUNKSERVER;
+        Mount writer = held.reconnect(1);
+        Mount other = held.reconnect(2);
+        writer.assertDelayed(write(1, FILE));
+        other.assertDelayed(onSourceAndName(468, 1, FILE, "copy"));
+        held.advance(20_000);
+        other.assertMasterReceived();
+
+        held.registration(Scenario.FINISHED);
+        writer.assertMasterReceived(write(1, FILE, CONTINUEOP));
+        other.assertMasterReceived();
+        writer.masterSends(chunkLocationReply(Messages.WRITE_CHUNK, 1, CHUNK, 2));
+        held.advance(0);
+
+        other.assertMasterReceived(onSourceAndName(468, 1, FILE, "copy"));
+    }
+
     @Test
     void snapshotWaitsForResentWritesOnlyUntilTheMountsHaveHadTimeToReconnect() {
         second.assertDelayed(onSourceAndName(468, 1, FILE, "copy"));
