@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.mfsha.agent.master.InterposerProbe.Failure;
 import org.mfsha.agent.master.MasterProgram.BinaryStamp;
 import org.mfsha.agent.status.Problem;
@@ -13,8 +15,8 @@ import org.mfsha.agent.workers.Failures;
 /**
  * Remembers the latest result of the {@link InterposerProbe} for the installed mfsmaster program.
  *
- * <p>If the first test is inconclusive, the library is used. The host is then the likely cause, and a leader cannot
- * load the library later. The test is reported as pending until a {@linkplain #test repetition} passes. Thread-safe.
+ * <p>If the first test is inconclusive, the host is the likely cause. mfsmaster then gets the library, so that it need
+ * not load its metadata again, but may serve only when a {@linkplain #test repetition} has passed. Thread-safe.
  */
 public final class InterposerVerdict {
     private static final Logger LOG = System.getLogger(InterposerVerdict.class.getName());
@@ -24,6 +26,9 @@ public final class InterposerVerdict {
     private volatile Optional<BinaryStamp> tested = Optional.empty();
     private volatile Optional<Failure> failure = Optional.empty();
     private volatile Optional<String> pending = Optional.empty();
+
+    /** Each program has its own flag, because a running mfsmaster keeps its program when another one is installed. */
+    private volatile AtomicBoolean hasPassed = new AtomicBoolean();
 
     /** See {@link InterposerProbe#run}. */
     interface SelfTest {
@@ -48,6 +53,7 @@ public final class InterposerVerdict {
         if (!stamp.equals(tested)) {
             failure = Optional.empty();
             pending = Optional.empty();
+            hasPassed = new AtomicBoolean();
             test();
             tested = stamp;
         }
@@ -66,23 +72,23 @@ public final class InterposerVerdict {
         }
     }
 
-    /** Returns whether the installed program has been tested, and would get the library. Runs no self-test. */
+    /** Returns whether the installed program has passed its latest self-test. Runs no self-test. */
     public boolean acceptsInstalledProgram() {
         try {
-            return tested.equals(Optional.of(program.stamp())) && failure.isEmpty();
+            return tested.equals(Optional.of(program.stamp())) && !needsRepetition();
         } catch (IOException _) {
             return false; // The program could not be started either.
         }
     }
 
+    /** Returns a live view of whether the program of the last {@link #failure} call has ever passed. */
+    BooleanSupplier verification() {
+        return hasPassed::get;
+    }
+
     /** Returns the failure of the latest self-test. Does not block. */
     public Optional<Failure> latestFailure() {
         return failure;
-    }
-
-    /** Returns that failure if an earlier test was inconclusive, so that an mfsmaster may be using the library. */
-    public Optional<Failure> lateFailure() {
-        return pending.isPresent() ? failure : Optional.empty();
     }
 
     /** Returns whether the latest self-test has failed or was inconclusive. Does not block. */
@@ -94,8 +100,10 @@ public final class InterposerVerdict {
     public synchronized void test() throws InterruptedException {
         try {
             failure = selfTest.run();
-            // Only a pass ends the report, because an mfsmaster already runs with the library that has just failed.
-            pending = pending.flatMap(_ -> failure).map(found -> found.cause());
+            pending = Optional.empty();
+            if (failure.isEmpty()) {
+                hasPassed.set(true);
+            }
         } catch (IOException e) {
             if (!needsRepetition()) {
                 pending = Optional.of(Failures.message(e));
@@ -104,10 +112,10 @@ public final class InterposerVerdict {
         }
     }
 
-    /** Returns a problem if the library is in use without a passed self-test. Does not block. */
+    /** Returns a problem while the self-test is inconclusive. Does not block. */
     public Optional<Problem> problem() {
         return pending.map(reason -> ProblemId.INTERPOSER_UNVERIFIED.local(
-                "could not verify that the interposer holds mfsmaster's replies",
+                "could not verify that the interposer holds the replies of the installed mfsmaster, so it cannot serve",
                 reason,
                 "correct that, and restart the agent if the problem remains"));
     }

@@ -363,7 +363,8 @@ public final class MasterLauncher {
         }
         MasterPorts ports = config.master().ports();
         try {
-            return Interposer.open(files.socket(replicaDir), ports.metaloggers(), ports.chunkservers());
+            return Interposer.open(files.socket(replicaDir), ports.metaloggers(), ports.chunkservers())
+                    .verifiedBy(interposerVerdict.verification());
         } catch (IOException e) {
             return Interposer.inactive("could not create " + files.socket(replicaDir)
                     + " or the memory that is shared with mfsmaster: " + e.getMessage());

@@ -102,7 +102,7 @@ final class AgentReplicaInputs implements ReplicaInputs {
      */
     private boolean isBlockedUntilReplaced(Standby standby) {
         return standby.isSuperseded()
-                && standby.interposerDefect().isPresent()
+                && standby.interposerBlocker().isPresent()
                 && peers.leaderPosition().isEmpty();
     }
 

@@ -405,9 +405,11 @@ public final class ReplicaController
         return lifecycle
                 .state()
                 .ifHot()
-                .flatMap(Standby::interposerDefect)
-                .map(_ -> "its interposer is inactive, so it could lose confirmed changes: solve the problem"
-                        + " interposer-inactive");
+                .filter(standby -> standby.interposerBlocker().isPresent())
+                .map(standby -> standby.interposerDefect().isPresent()
+                        ? "its interposer is inactive, so it could lose confirmed changes: solve the problem"
+                                + " interposer-inactive"
+                        : "its interposer has not passed the self-test, so it could lose confirmed changes");
     }
 
     /** Adds the handlers of the requests that concern this node's replica or its leadership. */

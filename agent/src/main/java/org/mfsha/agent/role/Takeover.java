@@ -220,7 +220,7 @@ public final class Takeover {
         // The voters may have revealed a newer configuration or a wrong clock.
         Optional<String> danger = cluster.outdatedConfigReason(lifecycle.state().lineage())
                 .or(cluster::unsafeClockReason)
-                .or(() -> lifecycle.state().ifHot().flatMap(Standby::interposerDefect));
+                .or(() -> lifecycle.state().ifHot().flatMap(Standby::interposerBlocker));
         if (danger.isPresent()) {
             throw new IOException(danger.get());
         }

@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,17 +65,21 @@ final class InterposerVerdictTest {
         assertThat(verdict.testIfReplaced()).isTrue();
         assertThat(verdict.acceptsInstalledProgram()).isFalse();
         assertThat(verdict.latestFailure()).contains(FAILURE);
-        assertThat(verdict.lateFailure()).isEmpty();
     }
 
     @Test
-    void distrustsTheLibraryInUseIfAFailureFollowsAnInconclusiveTest() throws Exception {
-        results.addAll(List.of(INCONCLUSIVE, FAILS));
+    void libraryIsVerifiedOnlyWhenATestHasPassed() throws Exception {
+        results.addAll(List.of(INCONCLUSIVE, FAILS, PASSES));
         assertThat(verdict.failure()).isEmpty();
+        BooleanSupplier isVerified = verdict.verification();
+        assertThat(isVerified.getAsBoolean()).isFalse();
+        assertThat(verdict.acceptsInstalledProgram()).isFalse();
 
         verdict.test();
+        assertThat(isVerified.getAsBoolean()).isFalse();
 
-        assertThat(verdict.lateFailure()).contains(FAILURE);
+        verdict.test();
+        assertThat(isVerified.getAsBoolean()).isTrue();
     }
 
     @Test
@@ -113,7 +118,7 @@ final class InterposerVerdictTest {
         verdict.test();
         verdict.test();
 
-        assertThat(verdict.problem().orElseThrow().message()).contains("other calls", "restart the agent");
+        assertThat(verdict.latestFailure()).contains(FAILURE);
         assertThat(verdict.failure()).contains(FAILURE);
     }
 }

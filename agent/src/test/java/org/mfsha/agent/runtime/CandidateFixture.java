@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.mfsha.agent.backup.archive.ArchiveFixtures;
 import org.mfsha.agent.cluster.CurrentView;
@@ -120,6 +121,9 @@ final class CandidateFixture implements AutoCloseable {
     /** Whether the interposer's self-test passes. */
     volatile boolean selfTestPasses = true;
 
+    /** Whether the self-test has a result. */
+    volatile boolean selfTestIsConclusive = true;
+
     /** Whether the next mfsmaster loads the library. */
     volatile boolean loadsInterposer = true;
 
@@ -159,6 +163,12 @@ final class CandidateFixture implements AutoCloseable {
      * is hot.
      */
     CandidateFixture(Path root, Settings settings) throws Exception {
+        this(root, settings, _ -> {});
+    }
+
+    /** @param beforeStart may set the switches of the fake mfsmaster */
+    CandidateFixture(Path root, Settings settings, Consumer<CandidateFixture> beforeStart) throws Exception {
+        beforeStart.accept(this);
         this.root = root;
         this.settings = settings;
         PosixFileAttributes owner = Files.readAttributes(root, PosixFileAttributes.class);
@@ -333,7 +343,10 @@ final class CandidateFixture implements AutoCloseable {
         }
 
         @Override
-        public Optional<InterposerProbe.Failure> run(InterposerProbe probe) {
+        public Optional<InterposerProbe.Failure> run(InterposerProbe probe) throws IOException {
+            if (!selfTestIsConclusive) {
+                throw new IOException("the host is overloaded");
+            }
             return selfTestPasses
                     ? Optional.empty()
                     : Optional.of(new InterposerProbe.Failure("mfsmaster is a fake", "use a real one"));

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.mfsha.linux.FileDescriptor;
 import org.mfsha.linux.NativeFunction;
@@ -107,6 +108,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
 
     private final Optional<Path> socket;
     private volatile Optional<String> problem;
+    private volatile BooleanSupplier verification = () -> false;
 
     @GuardedBy("this")
     private boolean isOpen;
@@ -191,6 +193,17 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     /** Returns why the interposer is inactive, so that mfsmaster's output is not held; empty if it is active. */
     public Optional<String> problem() {
         return problem;
+    }
+
+    /** Sets the source of {@link #isVerified}, and returns this object. */
+    public Interposer verifiedBy(BooleanSupplier selfTestHasPassed) {
+        verification = selfTestHasPassed;
+        return this;
+    }
+
+    /** Returns whether a self-test has shown that the library controls the output of this mfsmaster's program. */
+    public boolean isVerified() {
+        return verification.getAsBoolean();
     }
 
     /** Lets mfsmaster send until the given time, unless it may already send for longer. */

@@ -73,7 +73,6 @@ public final class Standby implements ReplicaLog, AutoCloseable {
 
     private final LogPosition position;
     private volatile boolean superseded;
-    private volatile Optional<String> failedSelfTest = Optional.empty();
 
     private Standby(
             ReplicaDir replica,
@@ -430,14 +429,16 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         return master;
     }
 
-    /** Returns why the interposer does not work in this mfsmaster, which must then not serve. */
+    /** Returns why the interposer does not work in this mfsmaster, which only a new process can correct. */
     public Optional<String> interposerDefect() {
-        return master.interposer().problem().or(() -> failedSelfTest);
+        return master.interposer().problem();
     }
 
-    /** Records that the self-test has failed after mfsmaster had been started with the interposer. */
-    public void distrustInterposer(String reason) {
-        failedSelfTest = Optional.of(reason);
+    /** Returns why this mfsmaster must not serve: its interposer does not work, or is not known to. */
+    public Optional<String> interposerBlocker() {
+        return master.interposer().isVerified()
+                ? interposerDefect()
+                : interposerDefect().or(() -> Optional.of("the interposer's self-test has not passed"));
     }
 
     /** Returns the process ID of mfsmaster. */

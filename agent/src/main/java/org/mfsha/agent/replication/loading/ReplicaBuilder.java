@@ -96,7 +96,7 @@ public final class ReplicaBuilder {
 
     /** Returns whether a replacement would lack the interposer that this standby has, or that is not known yet. */
     public boolean wouldLoseInterposer(Standby standby) {
-        return standby.interposerDefect().isEmpty()
+        return standby.interposerBlocker().isEmpty()
                 && !launcher.interposerVerdict().acceptsInstalledProgram();
     }
 

@@ -25,7 +25,10 @@ public record InterposerRepair(InterposerVerdict verdict, ReplicaLifecycle lifec
     /** Makes one attempt if anything needs repair. Returns false if the self-test has still not passed. */
     public boolean attempt() throws InterruptedException {
         Optional<Standby> standby = lifecycle.state().ifHot();
-        boolean isDefective = standby.flatMap(Standby::interposerDefect).isPresent();
+        // An unverified standby also needs a new process if the program that has passed is not its own.
+        boolean isDefective = (!verdict.needsRepetition()
+                        && standby.flatMap(Standby::interposerBlocker).isPresent())
+                || standby.flatMap(Standby::interposerDefect).isPresent();
         if (standby.isPresent() && !isDefective) {
             reloads.reset();
         }
@@ -33,7 +36,6 @@ public record InterposerRepair(InterposerVerdict verdict, ReplicaLifecycle lifec
         if (!verdict.testIfReplaced() && (replace || verdict.needsRepetition())) {
             verdict.test();
         }
-        verdict.lateFailure().ifPresent(failure -> standby.ifPresent(hot -> hot.distrustInterposer(failure.cause())));
         boolean passed = !verdict.needsRepetition();
         if (replace && passed) {
             LOG.log(Level.INFO, "the self-test has passed, so the standby will be reloaded with the interposer");
