@@ -44,10 +44,21 @@ final class HistoryCommand extends AgentCommand {
                     + "this epoch; run this on the node that had the changes")
     private Optional<Long> lostEpoch = Optional.empty();
 
+    @Option(
+            names = "--acknowledge",
+            description =
+                    "end the problems changes-lost and chunks-reverted on this node; the history keeps the losses")
+    private boolean acknowledge;
+
     @Override
     public Integer call() throws CommandException {
         PrintWriter out = out();
-        if (lostEpoch.isPresent()) {
+        if (acknowledge && (json || verbose || lostEpoch.isPresent())) {
+            throw usageError("--acknowledge cannot be combined with --json, --verbose or --lost");
+        }
+        if (acknowledge) {
+            out.println(agent.request(Api.ACKNOWLEDGE_LOSSES, Api.EMPTY, TIMEOUT));
+        } else if (lostEpoch.isPresent()) {
             printLost(lostEpoch.get(), out);
         } else {
             printTakeovers(out);

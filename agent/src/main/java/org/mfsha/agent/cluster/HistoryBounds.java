@@ -45,14 +45,9 @@ final class HistoryBounds {
         return List.copyOf(candidates.subList(0, count));
     }
 
-    /** Returns whether a takeover has discarded entries that a client may have seen confirmed. */
-    static boolean hasLostChanges(TakeoverRecord takeover) {
-        return takeover.lostCount() > 0
-                && (!takeover.hasAllAcked() || takeover.reason().equals(TakeoverRecord.ROLLBACK));
-    }
-
     private static boolean hasWarning(TakeoverRecord takeover) {
-        return hasLostChanges(takeover)
+        return (takeover.lostCount() > 0 && !takeover.hasAllAcked())
+                || takeover.reason().equals(TakeoverRecord.ROLLBACK)
                 || takeover.mayHaveUnknownLoss()
                 || takeover.mayHaveUnverifiedChunks()
                 || takeover.reverted().isPresent();

@@ -8,6 +8,7 @@ import java.io.Reader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.ByteSize;
@@ -27,6 +29,8 @@ import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.status.RecordFile;
 import org.mfsha.agent.status.RecordJson;
 import org.mfsha.agent.status.TakeoverRecord;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.takeover.lost.LostChange;
 
@@ -39,7 +43,11 @@ public final class LostChangeStore {
     /** Above this size, the operator is asked to delete files. */
     private static final long MAX_BYTES = 256L << 20;
 
+    private static final Duration SIZE_CHECK_INTERVAL = Duration.ofSeconds(10);
+
     private final Path directory;
+    private final AtomicLong sizeCheckDue = new AtomicLong();
+    private volatile Optional<Problem> sizeProblem = Optional.empty();
 
     public LostChangeStore(Path directory) {
         this.directory = directory;
@@ -108,16 +116,6 @@ public final class LostChangeStore {
         return changes;
     }
 
-    /** Returns whether the entries of an epoch are stored. */
-    boolean has(long epoch) {
-        return Files.exists(file(epoch));
-    }
-
-    /** Deletes the entries of an epoch, if there are any. */
-    synchronized void delete(long epoch) throws IOException {
-        Files.deleteIfExists(file(epoch));
-    }
-
     /** Stores and fsyncs the record of a takeover that the history is about to forget. */
     synchronized void keep(TakeoverRecord takeover) throws IOException {
         DurableFile.createDirectories(directory);
@@ -140,13 +138,29 @@ public final class LostChangeStore {
         }
     }
 
-    /** Returns a problem if the directory exceeds its limit. Reads the directory. */
+    /**
+     * Returns a problem if the directory exceeded its limit at the last {@link #measure}. In that case, the measurement
+     * is repeated in the background. Does not block.
+     */
     Optional<Problem> sizeProblem() {
+        long now = BootClock.nanos();
+        long due = sizeCheckDue.get();
+        if (sizeProblem.isPresent() && now >= due && sizeCheckDue.compareAndSet(due, Long.MAX_VALUE)) {
+            Workers.startVirtual("measure-lost", () -> {
+                measure();
+                sizeCheckDue.set(BootClock.nanos() + SIZE_CHECK_INTERVAL.toNanos());
+            });
+        }
+        return sizeProblem;
+    }
+
+    /** Reads the size of the directory. */
+    void measure() {
         long bytes = Stream.ofNullable(directory.toFile().listFiles())
                 .flatMap(Arrays::stream)
                 .mapToLong(File::length)
                 .sum();
-        return bytes <= MAX_BYTES
+        sizeProblem = bytes <= MAX_BYTES
                 ? Optional.empty()
                 : Optional.of(ProblemId.LOST_TOO_LARGE.local(
                         directory + " uses " + ByteSize.format(bytes) + ", which exceeds " + ByteSize.format(MAX_BYTES),

@@ -12,26 +12,23 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.status.AppendOutcome;
 import org.mfsha.agent.status.LostChangeList.Change;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.status.RecordFile;
 import org.mfsha.agent.status.RecoveryRecord;
 import org.mfsha.agent.status.RevertedChunks;
 import org.mfsha.agent.status.TakeoverRecord;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.takeover.lost.LostChange;
 
 /**
- * Stores the latest takeovers known to this node, within the {@link HistoryBounds}. Takeovers by other nodes are
+ * Holds the latest takeovers known to this node, which a {@link HistoryFile} stores. Takeovers by other nodes are
  * learned from their reports. Lost changelog entries are added to the record of the takeover that lost them, and remain
  * in the {@link LostChangeStore} when that record is forgotten. Thread-safe.
  */
@@ -45,153 +42,62 @@ public final class TakeoverHistory {
     private static final int MAX_LISTED = 100;
 
     /**
-     * How long lost entries are reported. MooseFS deletes chunks that belong to no file after seven days
+     * How long the risks of a takeover are reported. MooseFS deletes chunks that belong to no file after seven days
      * (UNUSED_DELETE_TIMEOUT, chunks.c, 3.0.117).
      */
-    private static final Duration LOSS_REPORT_TIME = Duration.ofDays(7);
+    private static final Duration RISK_REPORT_TIME = Duration.ofDays(7);
 
-    /** The number of takeovers for which the entries that were never confirmed stay listed. */
-    private static final int MAX_HARMLESS_LISTS = 20;
-
-    private static final Duration SIZE_CHECK_INTERVAL = Duration.ofSeconds(10);
-
-    private final Path path;
-    private final Path totalsPath;
-    private final RecordFile<TakeoverRecord> file;
     private final LostChangeStore losses;
-
-    /** Held while the history is shortened, which waits for the disk. */
-    private final Object shortening = new Object();
-
-    @GuardedBy("shortening")
-    private boolean hasUnreadPart;
+    private final LossReport report;
+    private final HistoryFile file;
 
     @GuardedBy("this")
     private final TreeMap<Long, TakeoverRecord> byEpoch = new TreeMap<>();
 
     @GuardedBy("this")
-    private TakeoverTotals totals;
-
-    private final AtomicLong sizeCheckDue = new AtomicLong();
-    private volatile Optional<Problem> sizeProblem = Optional.empty();
+    private TakeoverTotals totals = new TakeoverTotals(0, Map.of());
 
     private TakeoverHistory(Path dataPath) {
-        this.path = dataPath.resolve("history.jsonl");
-        this.totalsPath = dataPath.resolve("history-totals");
-        this.file = new RecordFile<>(path, TakeoverRecord.class);
         this.losses = new LostChangeStore(dataPath.resolve("lost"));
-        this.totals = TakeoverTotals.load(totalsPath);
-        this.hasUnreadPart = !file.read(this::load);
-    }
-
-    private synchronized void load(TakeoverRecord record) {
-        byEpoch.merge(record.epoch(), record, TakeoverHistory::merge);
+        this.report = new LossReport(dataPath);
+        this.file = new HistoryFile(dataPath, this, losses);
     }
 
     /** Loads the history from {@code DATA_PATH}, and shortens it if necessary. Damage is only logged. */
     public static TakeoverHistory open(Path dataPath) {
         var history = new TakeoverHistory(dataPath);
-        history.shortenIfDue();
-        history.limitLosses();
+        history.file.load();
+        history.losses.measure();
         return history;
     }
 
-    /** Adds a takeover, or merges new information into its existing record. */
-    public void add(TakeoverRecord record) {
-        Optional<TakeoverRecord> update = mergeInMemory(record);
-        if (update.isPresent()) {
-            append(update.get().epoch());
-            if (isTooLong()) {
-                Workers.startVirtual("shorten-history", this::shortenIfDue);
-            }
-        }
+    HistoryFile file() {
+        return file;
     }
 
-    private void append(long epoch) {
-        synchronized (file) { // A separate lock, so that readers do not wait for the disk.
-            of(epoch).ifPresent(latest -> {
-                var _ = file.append(latest);
-            });
-        }
+    synchronized void load(TakeoverRecord record) {
+        byEpoch.merge(record.epoch(), record, TakeoverHistory::merge);
     }
 
-    private boolean isTooLong() {
-        return all().size() >= HistoryBounds.MAX_TAKEOVERS || file.size() >= HistoryBounds.MAX_FILE_BYTES;
+    synchronized void load(TakeoverTotals stored) {
+        totals = stored;
     }
 
-    /** Forgets takeovers if the history has reached a limit. Waits for the disk. A failure is logged. */
-    void shortenIfDue() {
-        synchronized (shortening) {
-            try {
-                if (isTooLong()) {
-                    shorten();
-                }
-            } catch (IOException e) {
-                LOG.log(Level.WARNING, "could not shorten the history in {0}: {1}", path, e.getMessage());
-            }
-        }
-    }
-
-    /** A crash between two steps loses nothing, because the next attempt repeats them with the same result. */
-    @GuardedBy("shortening")
-    private void shorten() throws IOException {
-        if (hasUnreadPart) {
-            losses.keepUnread(path);
-        }
-        List<TakeoverRecord> forgotten = HistoryBounds.toForget(all());
-        for (TakeoverRecord takeover : forgotten) {
-            if (HistoryBounds.hasLostChanges(takeover)) {
-                losses.keep(takeover);
-            } else if (takeover.lostCount() > 0) {
-                losses.delete(takeover.epoch());
-            }
-        }
-        forget(forgotten).save(totalsPath);
-        List<TakeoverRecord> kept = all();
-        file.replace(kept);
-        hasUnreadPart = false;
-        Set<TakeoverRecord> written = Set.copyOf(kept);
-        all().stream() // Records that have changed meanwhile may be only in the replaced file.
-                .filter(takeover -> !written.contains(takeover))
-                .forEach(takeover -> append(takeover.epoch()));
+    synchronized int size() {
+        return byEpoch.size();
     }
 
     /** Removes the records that have not changed since they were selected, and returns the new totals. */
-    private synchronized TakeoverTotals forget(List<TakeoverRecord> takeovers) {
+    synchronized TakeoverTotals forget(List<TakeoverRecord> takeovers) {
         long epoch = takeovers.stream().mapToLong(TakeoverRecord::epoch).max().orElse(0);
         totals = totals.upTo(epoch, byEpoch.values());
         takeovers.forEach(takeover -> byEpoch.remove(takeover.epoch(), takeover));
         return totals;
     }
 
-    /** Deletes the older lists of entries that no client has seen confirmed, and measures what remains. */
-    private void limitLosses() {
-        List<TakeoverRecord> harmless = all().reversed().stream()
-                .filter(takeover -> takeover.lostCount() > 0 && !HistoryBounds.hasLostChanges(takeover))
-                .filter(takeover -> losses.has(takeover.epoch()))
-                .skip(MAX_HARMLESS_LISTS)
-                .toList();
-        try {
-            for (TakeoverRecord takeover : harmless) {
-                losses.delete(takeover.epoch());
-            }
-        } catch (IOException e) {
-            LOG.log(Level.WARNING, "could not delete an old list of discarded entries: {0}", e.getMessage());
-        }
-        sizeProblem = losses.sizeProblem();
-    }
-
-    /** Returns the last measurement. While it is a problem, it is repeated in the background. */
-    private Optional<Problem> sizeProblem() {
-        long now = BootClock.nanos();
-        long due = sizeCheckDue.get();
-        if (sizeProblem.isPresent() && now >= due && sizeCheckDue.compareAndSet(due, Long.MAX_VALUE)) {
-            Workers.startVirtual("measure-lost", () -> {
-                sizeProblem = losses.sizeProblem();
-                sizeCheckDue.set(BootClock.nanos() + SIZE_CHECK_INTERVAL.toNanos());
-            });
-        }
-        return sizeProblem;
+    /** Adds a takeover, or merges new information into its existing record. */
+    public void add(TakeoverRecord record) {
+        mergeInMemory(record).ifPresent(merged -> file.update(merged.epoch()));
     }
 
     private synchronized Optional<TakeoverRecord> mergeInMemory(TakeoverRecord record) {
@@ -273,7 +179,7 @@ public final class TakeoverHistory {
         List<String> descriptions =
                 changes.stream().limit(MAX_LISTED).map(LostChange::format).toList();
         addLost(epoch, descriptions, persistLoss(epoch, changes));
-        limitLosses();
+        losses.measure();
     }
 
     private long persistLoss(long epoch, List<LostChange> changes) {
@@ -353,7 +259,7 @@ public final class TakeoverHistory {
 
     /** Returns whether a takeover of the last seven days could not verify some chunk operations. */
     public synchronized boolean hasRecentUnverifiedChunks() {
-        Instant since = Instant.now().minus(LOSS_REPORT_TIME);
+        Instant since = Instant.now().minus(RISK_REPORT_TIME);
         return byEpoch.values().stream()
                 .filter(takeover -> takeover.startedAt().isAfter(since))
                 .anyMatch(TakeoverRecord::mayHaveUnverifiedChunks);
@@ -376,46 +282,28 @@ public final class TakeoverHistory {
         return version;
     }
 
-    /** Returns the losses that the takeovers of the last seven days have or may have caused. Does not block. */
+    /** Returns the losses that are not acknowledged, and the risks of a recent takeover. Does not block. */
     public List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();
-        Instant since = Instant.now().minus(LOSS_REPORT_TIME);
-        Optional<TakeoverRecord> recent =
-                last().filter(takeover -> takeover.startedAt().isAfter(since));
-        recent.flatMap(TakeoverRecord::appends)
+        Instant since = Instant.now().minus(RISK_REPORT_TIME);
+        last().filter(takeover -> takeover.startedAt().isAfter(since))
+                .flatMap(TakeoverRecord::appends)
                 .flatMap(AppendOutcome::fileWarning)
                 .ifPresent(warning -> problems.add(ProblemId.APPENDS_AT_RISK.problem(
                         Problem.CLUSTER,
                         "after the latest takeover, " + warning,
                         "end any mfsmount that is still cut off with `kill -9`, and check these files")));
-        // If the leader had all acknowledged entries, the lost ones concern no client.
-        recent.filter(takeover -> takeover.lostCount() > 0 && !takeover.hasAllAcked())
-                .ifPresent(takeover -> problems.add(ProblemId.CHANGES_LOST.problem(
-                        Problem.CLUSTER,
-                        takeover.lostCount()
-                                + (takeover.lostCount() == 1 ? " changelog entry was" : " changelog entries were")
-                                + " lost in the takeover of epoch "
-                                + takeover.epoch(),
-                        "run `mfsha history --lost " + takeover.epoch() + "` for details")));
-        problems.addAll(recentlyReverted());
-        sizeProblem().ifPresent(problems::add);
+        problems.addAll(report.problems(all()));
+        losses.sizeProblem().ifPresent(problems::add);
         return problems;
     }
 
-    /** Returns a problem for each leader whose mfsmaster may have reverted writes in the last seven days. */
-    synchronized List<Problem> recentlyReverted() {
-        Instant since = Instant.now().minus(LOSS_REPORT_TIME);
-        return byEpoch.values().stream()
-                .flatMap(takeover -> takeover
-                        .reverted()
-                        .filter(chunks ->
-                                chunks.mayLackWrites() && chunks.lastAt().isAfter(since))
-                        .map(chunks -> ProblemId.CHUNKS_REVERTED.problem(
-                                Problem.CLUSTER,
-                                chunks.warning(takeover.leader()),
-                                "check these files, or restore them from a backup"))
-                        .stream())
-                .toList();
+    /** Ends the problems about all known losses, and returns a text that names them. Waits for the disk. */
+    public String acknowledgeLosses() throws IOException {
+        List<Problem> listed = report.acknowledge(all());
+        return listed.isEmpty()
+                ? "No loss is listed on this node."
+                : listed.stream().map(loss -> "Acknowledged: " + loss.message()).collect(Collectors.joining("\n"));
     }
 
     /** Returns the latest takeover. */

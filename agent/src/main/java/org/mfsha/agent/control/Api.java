@@ -37,6 +37,7 @@ public final class Api {
             ofList("verifications", Empty.class, Verification.class);
     public static final OperationType<LostChanges, LostChangeList> LOST =
             ofRecord("lost", LostChanges.class, LostChangeList.class);
+    public static final OperationType<Empty, String> ACKNOWLEDGE_LOSSES = ofText("acknowledge-losses", Empty.class);
     public static final OperationType<Adopt, String> ADOPT = ofText("adopt", Adopt.class);
     public static final OperationType<Empty, FailoverPreview> FAILOVER_PREVIEW =
             ofRecord("failover-preview", Empty.class, FailoverPreview.class);

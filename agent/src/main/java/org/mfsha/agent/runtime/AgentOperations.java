@@ -98,6 +98,13 @@ final class AgentOperations {
                 Api.VERIFICATIONS,
                 (_, _) -> node.verifications().map(VerificationLog::all).orElse(List.of()));
         table.add(Api.LOST, new LostChangesOperation(self.name(), cluster.history()));
+        table.add(Api.ACKNOWLEDGE_LOSSES, (_, _) -> {
+            try {
+                return cluster.history().acknowledgeLosses();
+            } catch (IOException e) {
+                throw new OperationException("could not store the acknowledgement: " + e.getMessage());
+            }
+        });
         table.add(Api.FAILOVER_PREVIEW, (_, _) -> failover.preview());
         table.add(Api.FAILOVER, failover);
         table.add(Api.RELOAD, reload);

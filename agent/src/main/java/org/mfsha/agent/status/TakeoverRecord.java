@@ -74,10 +74,13 @@ public record TakeoverRecord(
     public boolean mayHaveUnknownLoss() {
         boolean leaderReplaced =
                 previousLeader.filter(name -> !name.equals(leader)).isPresent();
-        return !hasAllAcked
-                && (reason.equals(COLD_START)
-                        || reason.equals(RecordJson.label(Reason.FORCED))
-                        || (reason.equals(RecordJson.label(Reason.LEASE_LOST)) && leaderReplaced));
+        return wasStartedWithoutProof()
+                || (!hasAllAcked && reason.equals(RecordJson.label(Reason.LEASE_LOST)) && leaderReplaced);
+    }
+
+    /** Returns whether the operator has forced the takeover, or it has followed a power failure of all its sources. */
+    public boolean wasStartedWithoutProof() {
+        return !hasAllAcked && (reason.equals(COLD_START) || reason.equals(RecordJson.label(Reason.FORCED)));
     }
 
     /** Returns whether chunk operations are unverified. In a record of an older release, any warning may mean that. */

@@ -64,7 +64,7 @@ final class HistoryBoundsTest {
     void runningAgentShortensHistoryAndIgnoresRepeatedReportOfForgottenTakeover() throws IOException {
         var history = TakeoverHistory.open(directory);
         LongStream.rangeClosed(1, 2_500).forEach(epoch -> history.add(takeover(epoch)));
-        history.shortenIfDue(); // Waits for the background thread.
+        history.file().shortenIfDue(); // Waits for the background thread.
         history.add(takeover(1));
 
         assertThat(history.of(1)).isEmpty();
@@ -81,7 +81,7 @@ final class HistoryBoundsTest {
         for (long epoch = 2; epoch < 50; epoch++) {
             history.addLost(epoch, List.of("x".repeat(100_000)), 1);
         }
-        history.shortenIfDue();
+        history.file().shortenIfDue();
 
         var reopened = TakeoverHistory.open(directory);
         assertThat(reopened.of(1)).isEmpty();
@@ -102,21 +102,21 @@ final class HistoryBoundsTest {
     }
 
     @Test
-    void deletesOnlyOldListsOfEntriesThatWereNeverConfirmed() throws IOException {
+    void keepsEveryListOfEntriesEvenIfItsTakeoverClaimsToHaveLostNothing() throws IOException {
         var history = TakeoverHistory.open(directory);
-        history.add(TakeoverRecords.of(1, "m1", Optional.of("m2"), "forced", false));
-        history.recordLoss(1, List.of(LostChange.unknown(7)));
-        history.recordLoss(2, List.of(LostChange.unknown(7))); // This node has no record of that takeover.
-        for (long epoch = 3; epoch <= 30; epoch++) {
+        for (long epoch = 1; epoch <= 30; epoch++) {
             history.add(takeover(epoch));
             history.recordLoss(epoch, List.of(LostChange.unknown(7)));
         }
+        LongStream.rangeClosed(31, 1_100).forEach(epoch -> history.add(takeover(epoch)));
+        history.file().shortenIfDue();
 
-        assertThat(directory.resolve("lost").toFile().list()).hasSize(22);
-        assertThat(history.lostEntries(1, 0, 10)).hasSize(1);
-        assertThat(history.lostEntries(2, 0, 10)).hasSize(1);
-        assertThat(history.lostEntries(10, 0, 10)).isEmpty();
-        assertThat(history.lostEntries(11, 0, 10)).hasSize(1);
+        var reopened = TakeoverHistory.open(directory);
+        assertThat(reopened.of(1)).isEmpty();
+        for (long epoch = 1; epoch <= 30; epoch++) {
+            assertThat(reopened.withLossesOf(epoch)).isPresent();
+            assertThat(reopened.lostEntries(epoch, 0, 10)).hasSize(1);
+        }
     }
 
     @Test

@@ -163,14 +163,14 @@ final class TakeoverHistoryTest {
     void acceptedChunksAreAProblemUntilTheLeaderReportsThemAsHarmless() throws IOException {
         List.of(withAcceptances(2, 0)).forEach(history::add);
         open();
-        assertThat(history.recentlyReverted()).hasSize(1);
+        assertThat(history.problems()).hasSize(1);
 
         List.of(withAcceptances(2, 2), withAcceptances(2, 0)).forEach(history::add);
         open();
-        assertThat(history.recentlyReverted()).isEmpty();
+        assertThat(history.problems()).isEmpty();
 
         List.of(withAcceptances(3, 2), withAcceptances(2, 2)).forEach(history::add);
-        assertThat(history.recentlyReverted()).singleElement().asString().contains("copies of 1 chunks");
+        assertThat(history.problems()).singleElement().asString().contains("copies of 1 chunks");
     }
 
     @Test

@@ -236,15 +236,14 @@ final class ProblemCollectorTest {
     }
 
     @Test
-    void reportsLostChangesForSevenDays() throws IOException {
+    void reportsLostChangesHoweverOldTheyAre() throws IOException {
 
-        assertThat(problemsAfterLoss(Duration.ofDays(6)))
+        assertThat(problemsAfterLoss(Duration.ofDays(400)))
                 .singleElement()
                 .asString()
                 .contains(
                         "2 changelog entries were lost in the takeover of epoch " + "9",
                         "run `mfsha history --lost 9` for details");
-        assertThat(problemsAfterLoss(Duration.ofDays(8))).isEmpty();
     }
 
     @Test
