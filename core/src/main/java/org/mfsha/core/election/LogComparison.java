@@ -222,6 +222,10 @@ public final class LogComparison {
                     "only node " + best.node() + " has the metadata that `mfsha rollback` restores: wait for that node",
                     history.relationOf(local) instanceof Lineage.Relation.Prefix);
         }
+        // Metadata without an epoch cannot be continued. A vote for this node would only delay the other one.
+        if (local.epoch() == 0 && isHot(best.node())) {
+            return new Verdict.Ineligible("node " + best.node() + " has newer metadata, and starts the cluster");
+        }
         // Fetching from a node that never followed the latest epoch does not move this node into that epoch.
         var upTo = new Position(
                 Math.max(local.epoch(), best.position().epoch()),
@@ -239,6 +243,12 @@ public final class LogComparison {
             case Lineage.Relation.Unrelated _ ->
                 new Verdict.Ineligible("node " + best.node() + " has a history that is unrelated to this node's");
         };
+    }
+
+    private boolean isHot(NodeId node) {
+        return Optional.ofNullable(peerStatuses.get(node))
+                .filter(ReplicaStatus::hot)
+                .isPresent();
     }
 
     private static Verdict diverged(Lineage lineage, Position local, long version) {

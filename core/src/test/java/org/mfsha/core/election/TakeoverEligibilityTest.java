@@ -206,6 +206,21 @@ final class TakeoverEligibilityTest {
         return cluster.with(W, 4, LATTER, ReplicaStatus.EMPTY).run(ONE_MINUTE).start();
     }
 
+    /** Each vote would make a wait for an election timeout, which grows until it exceeds b's interval. */
+    @Test
+    void nodeWithOlderImportedMetadataRequestsNoVotesWhileTheOtherNodeIsHot() {
+        Lineage unserved = lineage(record(1, A, 101));
+        ScriptedNode b =
+                new ScriptedNode(B, new VoterState(1, unserved)).on(new Event.LocalStatusChanged(hot(0, 51)));
+        b.runUntilSent(A, new Message.Propose(2, true, hot(0, 51)));
+
+        b.promisedBy(A, 2, true, 1, 10_000, unserved, hot(0, 101));
+
+        assertThat(b.sent(Message.Propose.class)).isEmpty();
+        assertThat(b.view().voterState().promised()).isEqualTo(1);
+        assertThat(b.view().ineligible().orElseThrow().reason()).contains("node a has newer metadata");
+    }
+
     @Test
     void reelectsFirstLeaderThatBumpedEpochBeforeServing() {
         Lineage bumped = ONE.followedBy(new EpochRecord(2, A, EpochRecord.SAME_LOG, EpochRecord.Reason.EPOCH_BUMP));
