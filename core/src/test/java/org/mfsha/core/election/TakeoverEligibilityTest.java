@@ -210,8 +210,7 @@ final class TakeoverEligibilityTest {
     @Test
     void nodeWithOlderImportedMetadataRequestsNoVotesWhileTheOtherNodeIsHot() {
         Lineage unserved = lineage(record(1, A, 101));
-        ScriptedNode b =
-                new ScriptedNode(B, new VoterState(1, unserved)).on(new Event.LocalStatusChanged(hot(0, 51)));
+        ScriptedNode b = new ScriptedNode(B, new VoterState(1, unserved)).on(new Event.LocalStatusChanged(hot(0, 51)));
         b.runUntilSent(A, new Message.Propose(2, true, hot(0, 51)));
 
         b.promisedBy(A, 2, true, 1, 10_000, unserved, hot(0, 101));
