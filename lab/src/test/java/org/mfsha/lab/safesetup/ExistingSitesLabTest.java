@@ -170,6 +170,9 @@ class ExistingSitesLabTest {
                         "MASTER_PROGRAM = /opt/sbin/mfsmaster",
                         "MASTER_CFG = /opt/mfs/mfsmaster.cfg",
                         "MASTER_DATA_PATH = /opt/var/mfs");
+        assertThat(shell("m2", "grep ^MASTER_DATA /etc/mfs/mfsha.cfg; ls /opt/mfs")
+                        .lines())
+                .contains("MASTER_DATA_PATH = /opt/var/mfs", "mfsmaster.cfg", "mfsexports.cfg");
         shell(
                 "m1",
                 output.lines()

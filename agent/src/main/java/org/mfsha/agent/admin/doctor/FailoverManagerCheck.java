@@ -35,15 +35,16 @@ public record FailoverManagerCheck(List<Owner> owners) implements Check {
 
     /** Examines this host. With external election, a failover manager is expected, and none is listed. */
     public static FailoverManagerCheck of(Config config) throws IOException {
-        boolean movesAddress =
-                !config.cluster().isExternal() && config.cluster().self().kind() != NodeKind.REMOTE;
-        return of(Path.of("/"), movesAddress ? config.virtualIpAddresses() : List.of());
+        return of(Path.of("/"), config);
     }
 
     /** @param root the file system root, {@code /} except in tests */
-    static FailoverManagerCheck of(Path root, List<Inet4Address> virtualIps) throws IOException {
+    static FailoverManagerCheck of(Path root, Config config) throws IOException {
+        if (config.cluster().isExternal() || config.cluster().self().kind() == NodeKind.REMOTE) {
+            return new FailoverManagerCheck(List.of());
+        }
         List<Owner> owners = new ArrayList<>();
-        for (Inet4Address address : virtualIps) {
+        for (Inet4Address address : config.virtualIpAddresses()) {
             List<Path> inUse = keepalivedFiles(root);
             for (AddressSyntax syntax : AddressSyntax.values()) {
                 if (syntax.isFailoverManager()) {

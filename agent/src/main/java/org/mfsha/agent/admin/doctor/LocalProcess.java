@@ -28,7 +28,7 @@ public record LocalProcess(Path directory, List<String> arguments) {
      * @param proc {@code /proc}, except in tests
      */
     public static List<LocalProcess> named(Path proc, String name) throws IOException {
-        Path network = Files.readSymbolicLink(proc.resolve("self/ns/net"));
+        Path network = Files.readSymbolicLink(proc.resolve("thread-self/ns/net"));
         List<LocalProcess> found = new ArrayList<>();
         for (Path directory : Assignment.expand(proc, "[0-9]*")) {
             try {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,7 @@ import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.ConfigTemplate;
 import org.mfsha.agent.config.Key;
+import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.VirtualIpConfig;
@@ -64,12 +66,35 @@ public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> 
                 file.read(config.master().cfg()).ifPresent(text -> files.put(file, text));
             }
         }
-        files.computeIfPresent(
-                SettingsFile.MASTER,
-                (_, text) -> MasterConfigFile.parse(text)
-                        .without(name -> name.endsWith("_LISTEN_HOST"))
-                        .text());
+        if (files.containsKey(SettingsFile.MASTER)) {
+            MasterConfigFile master = MasterConfigFile.parse(files.get(SettingsFile.MASTER));
+            files.put(
+                    SettingsFile.MASTER,
+                    master.without(name -> name.endsWith("_LISTEN_HOST"))
+                            .with(unusualPaths(config.master(), master))
+                            .text());
+        }
         return new JoinToken(shared, files, key);
+    }
+
+    /** Returns the paths that mfsmaster.cfg omits and a new node could not guess, as in a build for another prefix. */
+    private static Map<String, String> unusualPaths(MasterConfig master, MasterConfigFile content) throws IOException {
+        Map<String, String> paths = new HashMap<>();
+        if (!master.dataPath().equals(RunningMaster.USUAL_DATA_PATH)) {
+            paths.put(MasterConfigFile.DATA_PATH, master.dataPath().toString());
+        }
+        for (SettingsFile file : SettingsFile.values()) {
+            Path path = file.path(master.cfg(), content);
+            if (file != SettingsFile.MASTER
+                    && !path.equals(RunningMaster.USUAL_CFG.resolveSibling(file.defaultName()))) {
+                paths.put(file.key(), path.toString());
+            }
+        }
+        // mfsmaster.cfg can hold only short values in ASCII.
+        paths.entrySet()
+                .removeIf(path -> content.value(path.getKey()).isPresent()
+                        || !path.getValue().matches("[ -~]{1,900}"));
+        return paths;
     }
 
     /** Returns a copy whose membership includes the given node, for a host that is being added to the cluster. */

@@ -32,8 +32,8 @@ record RunningMaster(Path program, Path cfg, Path dataPath, Path builtInDirector
     private static final String MASTER_CFG = "MASTER_CFG";
     private static final String MASTER_DATA_PATH = "MASTER_DATA_PATH";
     private static final Path USUAL_PROGRAM = Path.of("/usr/sbin/mfsmaster");
-    private static final Path USUAL_CFG = NewNode.masterCfg(Map.of());
-    private static final Path USUAL_DATA_PATH = Path.of("/var/lib/mfs");
+    static final Path USUAL_CFG = NewNode.masterCfg(Map.of());
+    static final Path USUAL_DATA_PATH = Path.of("/var/lib/mfs");
     private static final int MAX_PROGRAM_BYTES = 32 * BoundedInput.MIB;
 
     /** The program has its default path as one string constant (main.c, main; 3.0.117 and 4.59.2). */

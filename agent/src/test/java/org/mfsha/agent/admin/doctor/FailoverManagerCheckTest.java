@@ -14,6 +14,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ElectionMode;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.TestConfig;
+import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.core.NodeKind;
 
 /** In the tables, {@code @} stands for the virtual IP, and {@code ~} for a line feed. */
 final class FailoverManagerCheckTest {
@@ -24,7 +32,7 @@ final class FailoverManagerCheckTest {
 
     @BeforeEach
     void createProc() throws IOException {
-        process("self", "net:[1]", "java");
+        process("thread-self", "net:[1]", "java");
     }
 
     private void write(String name, String text) throws IOException {
@@ -40,8 +48,27 @@ final class FailoverManagerCheckTest {
     }
 
     private Optional<String> refusal() throws IOException {
-        return FailoverManagerCheck.of(root, List.of(Inet4Address.ofLiteral("10.77.0.10")))
-                .refusal();
+        return refusal(ElectionMode.MAJORITY);
+    }
+
+    private Optional<String> refusal(ElectionMode election) throws IOException {
+        var self = new Node("m1", Addresses.parse("10.77.0.11"), NodeKind.CANDIDATE);
+        Config config = new TestConfig(new ClusterConfig(self, List.of(self), 9_500, election, 1_200))
+                .virtualIp(new VirtualIpConfig(Inet4Address.ofLiteral("10.77.0.10"), 24, "eth0"))
+                .build();
+        return FailoverManagerCheck.of(root, config).refusal();
+    }
+
+    @Test
+    void acceptsKeepalivedOnlyWithExternalElection() throws IOException {
+        write(
+                KEEPALIVED,
+                Files.readString(Path.of(
+                                System.getProperty("mfsha.root"), "packaging/keepalived/keepalived.conf.example"))
+                        .replace("10.77.0.100", "@"));
+
+        assertThat(refusal(ElectionMode.MAJORITY)).isPresent();
+        assertThat(refusal(ElectionMode.EXTERNAL)).isEmpty();
     }
 
     @ParameterizedTest

@@ -9,6 +9,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.config.TestConfig;
+import org.mfsha.moosefs.config.MasterConfigFile;
 
 final class RunningMasterTest {
     private static final Path FILE = Path.of("/etc/mfs/mfsha.cfg");
@@ -76,5 +80,22 @@ final class RunningMasterTest {
 
         Files.writeString(cfg, others + "EXPORTS_FILENAME = " + exports + "\n");
         master.requireKnownSettingsFiles();
+    }
+
+    @Test
+    void tokenNamesThePathsThatOnlyTheBuildOfMfsmasterImplies(@TempDir Path directory) throws Exception {
+        Path cfg = Files.writeString(directory.resolve("mfsmaster.cfg"), "TOPOLOGY_FILENAME = /racks\n");
+        Path ipMap = Files.createFile(directory.resolve("mfsipmap.cfg"));
+        Config config = TestConfig.ofCandidate("m1", "10.77.0.11")
+                .set("MASTER_CFG", cfg)
+                .set("MASTER_DATA_PATH", "/opt/a/var/mfs")
+                .build();
+
+        String text = JoinToken.of(config, Map.of(), "").files().get(SettingsFile.MASTER);
+
+        assertThat(MasterConfigFile.parse(text).values())
+                .containsEntry("DATA_PATH", "/opt/a/var/mfs")
+                .containsEntry("TOPOLOGY_FILENAME", "/racks")
+                .containsEntry("MULTILAN_IPMAP_FILENAME", ipMap.toString());
     }
 }
