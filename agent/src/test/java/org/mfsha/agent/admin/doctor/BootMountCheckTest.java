@@ -57,8 +57,9 @@ final class BootMountCheckTest {
     @Test
     void lineOfTheGuidePasses() throws Exception {
         String guide = Files.readString(Path.of(System.getProperty("mfsha.root"), "docs/guide/setup.md"));
+        String forNodes = guide.substring(0, guide.indexOf("## Make a client without mfsha wait"));
 
-        assertThat(report(guide).passed()).containsExactly("the mount /mnt/mfs at boot");
+        assertThat(report(forNodes).passed()).containsExactly("the mount /mnt/mfs at boot");
     }
 
     @Test
