@@ -1,11 +1,10 @@
 package org.mfsha.agent.cli;
 
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.mfsha.agent.admin.requirements.StartCheck;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
@@ -16,8 +15,6 @@ import org.mfsha.agent.status.Disruption;
 import org.mfsha.agent.status.Risk;
 import org.mfsha.agent.status.RiskRule;
 import org.mfsha.agent.status.Status;
-import org.mfsha.agent.workers.Failures;
-import org.mfsha.moosefs.wire.MasterProbe;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -26,13 +23,12 @@ import picocli.CommandLine.Option;
         name = "step-down",
         description = "Prepare this node for a restart of its agent or host. If the node is the leader, a "
                 + "switchover is performed. The command waits for up to ten minutes while another node restarts, "
-                + "or while a chunkserver on this host may have the only copy of a chunk. It fails if clients "
+                + "or while chunks may depend on the chunkservers of this host. It fails if clients "
                 + "would have to wait for this node, or if the agent would not start again with the current "
                 + "configuration.")
 final class StepDownCommand extends AgentCommand {
     private static final Duration PERMIT_REQUEST_TIMEOUT = Duration.ofSeconds(15);
     private static final Duration SWITCHOVER_TIMEOUT = Duration.ofSeconds(60);
-    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
 
     /** Long enough for several nodes to load their metadata one after another. */
     private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(10);
@@ -67,12 +63,12 @@ final class StepDownCommand extends AgentCommand {
         Config config = new ConfigReader().read(agent.configFile());
         requireStartable(config);
         var polling = new Polling(out(), WAIT_TIMEOUT);
-        Clearance clearance = awaitClearance(config, polling);
+        Clearance clearance = awaitClearance(polling);
         if (clearance.needsSwitchover()) {
             agent.requireLoginAtOwnAddress();
             var request = new Api.Switchover(Optional.empty(), /* force= */ false, /* dryRun= */ false);
             out().println(agent.request(Api.SWITCHOVER, request, SWITCHOVER_TIMEOUT));
-            clearance = awaitClearance(config, polling); // The new leader has to grant the permit again.
+            clearance = awaitClearance(polling); // The new leader has to grant the permit again.
         }
         if (clearance.needsSwitchover()) {
             throw new CommandException(ExitStatus.FAILED, "this node has become the leader again: repeat the command");
@@ -95,7 +91,7 @@ final class StepDownCommand extends AgentCommand {
     }
 
     /** Polls until this node has the restart permit, and its restart causes no outage that was not accepted. */
-    private Clearance awaitClearance(Config config, Polling polling) throws CommandException, InterruptedException {
+    private Clearance awaitClearance(Polling polling) throws CommandException, InterruptedException {
         var request = new Api.Restart(Optional.of(outage.isAllowed()));
         int refusals = 0;
         while (true) {
@@ -104,14 +100,14 @@ final class StepDownCommand extends AgentCommand {
                 polling.pause("waiting for a restart permit: " + permit.waitReason());
                 continue;
             }
-            Clearance clearance = assess(config);
+            Clearance clearance = assess();
             List<Risk> outages = outage.unaccepted(clearance.risks());
             if (outages.isEmpty()) {
                 return clearance;
             }
             if (outages.stream().allMatch(risk -> risk.kind() == Risk.Kind.CHUNK_COPIES)) {
-                polling.pause("waiting for MooseFS to replicate: " + Risk.describe(outages)
-                        + ". Add --agent-only if that chunkserver keeps running, or --allow-outage");
+                polling.pause("waiting for MooseFS: " + Risk.describe(outages)
+                        + ". Add --agent-only if the host keeps running, or --allow-outage");
             } else if (refusals++ < POLLS_BEFORE_REFUSAL) {
                 polling.pause();
             } else {
@@ -120,7 +116,7 @@ final class StepDownCommand extends AgentCommand {
         }
     }
 
-    private Clearance assess(Config config) throws CommandException {
+    private Clearance assess() throws CommandException {
         RiskRule rule = agent.risks();
         Status status = rule.status();
         // No node grants restart permits during a pause, so several nodes could restart at once.
@@ -129,29 +125,11 @@ final class StepDownCommand extends AgentCommand {
                     ExitStatus.FAILED,
                     "failover is paused, so no agent should be restarted; run `mfsha resume` to end the pause");
         }
-        long endangered = agentOnly || status.leader().isEmpty() ? 0 : endangeredChunks(config);
-        return new Clearance(status, rule.risksOf(new Disruption.Stop(status.node(), endangered)));
-    }
-
-    /** Returns the number of chunks that have only one of their copies, or 0 if this host has no chunkserver. */
-    private long endangeredChunks(Config config) {
-        String failure = "VIRTUAL_IP is not set on this node";
-        if (config.virtualIp().isPresent()) {
-            var address = new InetSocketAddress(
-                    config.virtualIp().get().address(), config.master().ports().clients());
-            try (MasterProbe master = MasterProbe.connect(address, PROBE_TIMEOUT)) {
-                Host host = Host.local();
-                boolean hasChunkserver = master.chunkservers().servers().stream()
-                        .anyMatch(server ->
-                                server.connected() && host.hasAddress(InetAddress.ofLiteral(server.address())));
-                return hasChunkserver ? master.chunkProgress().endangeredChunks() : 0;
-            } catch (IOException e) {
-                failure = Failures.message(e);
-            }
-        }
-        // A witness need not be able to reach mfsmaster, so this must not prevent its restart.
-        out().println("WARNING: could not check whether a chunkserver on this host has the only copy of a chunk: "
-                + failure);
-        return 0;
+        Set<String> addresses = agentOnly
+                ? Set.of()
+                : Host.local().addresses().stream()
+                        .map(own -> own.address().getHostAddress())
+                        .collect(Collectors.toSet());
+        return new Clearance(status, rule.risksOf(new Disruption.Stop(status.node(), addresses)));
     }
 }

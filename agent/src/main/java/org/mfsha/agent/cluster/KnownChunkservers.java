@@ -12,8 +12,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -22,7 +20,6 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.AddressRemap;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
-import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverProbe;
 import org.mfsha.moosefs.wire.MasterProbe;
@@ -38,7 +35,6 @@ public final class KnownChunkservers {
     private static final long MAX_AGE = Duration.ofSeconds(30).toNanos();
 
     private volatile AddressRemap remap = AddressRemap.NONE;
-    private volatile boolean keepsCopiesApart;
 
     @GuardedBy("this")
     private List<ChunkserverList.Chunkserver> servers = List.of();
@@ -53,26 +49,9 @@ public final class KnownChunkservers {
     @GuardedBy("this")
     private final Map<InetSocketAddress, Long> missedAt = new HashMap<>();
 
-    /** The number of chunks that were missing when all chunkservers with data were last seen with their disks. */
-    @GuardedBy("this")
-    private OptionalLong lostChunks = OptionalLong.empty();
-
-    /** The endpoints of the unusable chunkservers on which no chunk depends any more, such as retired ones. */
-    @GuardedBy("this")
-    private Set<String> dispensable = Set.of();
-
     /** Reads the settings about chunkservers from an mfsmaster.cfg. */
     public void configure(Path masterCfg) throws IOException {
-        MasterConfigFile file = MasterConfigFile.read(masterCfg);
-        remap = AddressRemap.of(file);
-        keepsCopiesApart = file.uint32("CHUNKS_UNIQUE_MODE")
-                .filter(mode -> mode == 1 || mode == 2)
-                .isPresent();
-    }
-
-    /** Returns whether mfsmaster avoids two copies of a chunk on one host (mfsmaster.cfg(5)). */
-    public boolean keepsCopiesApart() {
-        return keepsCopiesApart;
+        remap = AddressRemap.of(MasterConfigFile.read(masterCfg));
     }
 
     /** Requests the list from the serving mfsmaster, stores it, and returns it. */
@@ -98,46 +77,6 @@ public final class KnownChunkservers {
         for (InetSocketAddress server : absentSince.keySet()) {
             missedAt.putIfAbsent(server, now);
         }
-    }
-
-    /**
-     * Records the counts of copies. Every voter does so, because a new leader cannot find out which chunks were
-     * already missing before its predecessor's host was lost.
-     *
-     * @param chunks must have been read after the list
-     */
-    public synchronized void recordCounts(ChunkserverList list, ChunkProgress chunks) {
-        Set<String> unusable = unusableEndpoints(list);
-        dispensable = dispensable.stream().filter(unusable::contains).collect(Collectors.toSet());
-        // A connected chunkserver can report the loss of its disk before that of the chunks.
-        boolean lacksNothing = list.unusable().stream().noneMatch(ChunkserverList.Chunkserver::connected)
-                && chunks.endangeredChunks() == 0
-                && chunks.missingChunks() <= lostChunks.orElse(0);
-        if (!chunks.registering() && !chunks.disconnecting() && (lacksNothing || dispensable.equals(unusable))) {
-            lostChunks = OptionalLong.of(chunks.missingChunks());
-            dispensable = unusable;
-        }
-    }
-
-    private static Set<String> unusableEndpoints(ChunkserverList list) {
-        return list.unusable().stream()
-                .map(ChunkserverList.Chunkserver::endpoint)
-                .collect(Collectors.toSet());
-    }
-
-    /** Returns how many chunks have become missing since all chunkservers with data were last present. */
-    public synchronized long chunksOnAbsentServers(ChunkserverList list, ChunkProgress chunks) {
-        return dispensable.containsAll(unusableEndpoints(list))
-                ? 0
-                : Math.max(0, chunks.missingChunks() - lostChunks.orElse(0));
-    }
-
-    /**
-     * Returns false if a chunkserver has been absent, and chunks have been lacking, since this agent started.
-     * {@link #chunksOnAbsentServers} then includes the chunks that were lost long ago.
-     */
-    public synchronized boolean hasCountedLostChunks() {
-        return lostChunks.isPresent();
     }
 
     /** Returns the endpoints that have been disconnected for so long that no write in progress can use them. */

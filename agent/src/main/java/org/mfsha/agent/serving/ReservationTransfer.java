@@ -16,6 +16,7 @@ import java.util.concurrent.TimeoutException;
 import org.mfsha.agent.requests.Requester;
 import org.mfsha.agent.requests.Requests;
 import org.mfsha.agent.serving.promotion.TakeoverRequest;
+import org.mfsha.agent.serving.vip.AgentConnection;
 import org.mfsha.agent.serving.vip.MasterFirewall;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;

@@ -1,9 +1,8 @@
 package org.mfsha.agent.status;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
+import org.mfsha.moosefs.placement.HostLoss;
 
 /**
  * The numbers of chunks that belong to files.
@@ -13,22 +12,16 @@ import java.util.Optional;
  * @param endangered the chunks that have one copy, although they should have more by now
  * @param singleCopy the chunks that have one copy by design: their storage class keeps or creates only one, or the site
  *     has only one chunkserver
+ * @param hostLoss whether the chunks survive the loss of a host; empty if the leader runs release 0.7.0
  */
-public record ChunkCounts(long total, long missing, long endangered, long singleCopy) {
-    /** Formats a number of chunks with the matching verb, such as "1 chunk is" or "1,200 chunks are". */
-    public static String phrase(long count, String singularVerb, String pluralVerb) {
-        return count == 1 ? "1 chunk " + singularVerb : String.format(Locale.ROOT, "%,d chunks %s", count, pluralVerb);
+public record ChunkCounts(long total, long missing, long endangered, long singleCopy, Optional<HostLoss> hostLoss) {
+    /** Creates the counts without an answer about the loss of a host. */
+    public ChunkCounts(long total, long missing, long endangered, long singleCopy) {
+        this(total, missing, endangered, singleCopy, Optional.empty());
     }
 
-    /** Describes the chunks that no failover protects; empty if there are none. */
-    Optional<String> unprotected() {
-        List<String> clauses = new ArrayList<>();
-        if (missing > 0) {
-            clauses.add(phrase(missing, "is", "are") + " missing");
-        }
-        if (singleCopy + endangered > 0) {
-            clauses.add(phrase(singleCopy + endangered, "has", "have") + " one copy");
-        }
-        return clauses.stream().reduce((first, second) -> first + " and " + second);
+    /** Returns the leader's answer, or else the one that follows from the counts. */
+    HostLoss judgement() {
+        return hostLoss.orElseGet(() -> HostLoss.ofCounts(missing, endangered, singleCopy, List.of()));
     }
 }

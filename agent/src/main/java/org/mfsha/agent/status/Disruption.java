@@ -1,17 +1,18 @@
 package org.mfsha.agent.status;
 
+import java.util.Set;
+
 /** A planned change whose effect on the cluster {@link RiskRule} judges. Nodes are given by name. */
 public sealed interface Disruption {
     /**
      * A node's agent stops, after a switchover if it is the leader and a standby is ready.
      *
-     * @param endangeredChunks if a chunkserver stops with the node's host, the number of chunks in the whole file
-     *     system that should have several copies and have one; otherwise 0
+     * @param hostAddresses if the node's host stops too, its dotted IPv4 addresses; otherwise empty
      */
-    record Stop(String node, long endangeredChunks) implements Disruption {
+    record Stop(String node, Set<String> hostAddresses) implements Disruption {
         /** Creates the stop of only the agent. */
         public Stop(String node) {
-            this(node, 0);
+            this(node, Set.of());
         }
     }
 

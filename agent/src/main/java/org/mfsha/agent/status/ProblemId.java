@@ -152,11 +152,12 @@ public enum ProblemId {
             Usual causes: mfsmaster has crashed or run out of memory, or its disk hangs.
             """),
     CHANGES_LOST(DATA_AT_RISK, LOCAL, Guide.LOST_CHANGES, """
-            Changelog entries were lost in the latest takeover. This is reported for seven days. Changes that were
-            acknowledged to clients may be missing. After seven days, MooseFS deletes their data.
+            Changelog entries were lost in a takeover, or may have been. Changes that were acknowledged to clients may
+            be missing. After seven days, MooseFS deletes their data. The problem is listed until you run `mfsha history
+            --acknowledge` on this node.
 
-            Usual causes: The leader's host failed while no standby was in sync or `SYNCHRONOUS` was `off`, or an
-            operator forced a failover.
+            Usual causes: An operator forced a failover, all hosts lost power, or the leader's host failed while
+            `SYNCHRONOUS` was `off`.
             """),
     APPENDS_AT_RISK(MINOR, LOCAL, Guide.LOST_CHANGES, """
             One mount has not come back after the latest takeover, or has not finished a write. Another mount has
@@ -279,9 +280,8 @@ public enum ProblemId {
             --master`.
             """),
     INTERPOSER_UNVERIFIED(MINOR, SHARED, Guide.PROBLEM_LIST, """
-            The named node's mfsmaster uses the interposer, but its [self-test](readiness.md#the-interposer) has not
-            passed. If the interposer does not work, that node confirms changes as the leader before a standby has them,
-            and a failure of its host loses them.
+            The [self-test](readiness.md#the-interposer) of the interposer had no result on the named node. A standby
+            with that program stores every change, but does not take over until the test has passed.
 
             Usual causes: A firewall blocks connections to 127.0.0.1, or `/tmp` is full, so the self-test cannot run.
 
@@ -486,27 +486,48 @@ public enum ProblemId {
             Usual causes: The chunkserver or its host is down, its `MASTER_HOST` is not the virtual IP, or it was
             retired.
             """),
-    CHUNKS_MISSING(MINOR, SHARED, Guide.UNREADABLE_FILE, """
-            Some chunks have no valid copy, so reads and writes of them wait. Either a chunkserver is absent, or a
-            takeover could not ask all chunkservers about the [writes that were in
-            progress](../internals/recovery.md#commands-that-never-arrived). If the message names absent chunkservers,
-            its number leaves out the chunks that were already missing before they disconnected. `mfscli -SMF` lists
-            those too.
+    CHUNKS_MISSING(DATA_AT_RISK, SHARED, Guide.UNREADABLE_FILE, """
+            Some chunks have no valid copy, so reads and writes of them wait. The cluster does not count as redundant
+            until they have returned, or until their files are repaired or removed from the trash. `mfscli -SMF` lists
+            the files.
 
-            Usual causes: A chunkserver is down, or a firewall keeps the leader from port 9422 on the chunkservers.
+            Usual causes: A chunkserver is down, or disks have failed. The metadata was rolled back to a time before
+            these chunks were changed. Or a takeover could not ask all chunkservers about the [writes that were in
+            progress](../internals/recovery.md#commands-that-never-arrived), because a firewall keeps the leader from
+            their port 9422.
             """),
     CHUNKS_ENDANGERED(NO_FAILOVER, SHARED, Guide.HOST_DOWN, """
-            Some chunks that should have several copies have at most one current copy. If its host stops, their files
-            wait until it returns.
+            Some chunks that should survive the loss of a host depend on one. If it stops, their files wait until it
+            returns.
 
             Usual causes: A chunkserver is down. Or it has just returned, and MooseFS needs a minute or more to
-            replace its outdated copies. The problem is also listed if a host has several chunkservers, and neither
-            `CHUNKS_UNIQUE_MODE` nor the labels of a storage class keep the copies apart. If a class adds the second
-            copy later, its chunks are reported only while a chunkserver is absent, and during the repair afterwards.
+            replace its outdated copies. If a class adds the second copy later, its chunks are reported only while a
+            chunkserver is absent, and during the repair afterwards.
 
-            Remedy: Start the named chunkservers, and stop no other one until the problem has ended. If none is absent,
-            wait. If the message names `CHUNKS_UNIQUE_MODE`, set it. With MooseFS 3, that [does not protect new
-            chunks](moosefs-defects.md#power-failures).
+            The problem is also listed if a host has several chunkservers, and a storage class lets MooseFS put all
+            copies of a chunk there, or more erasure-coded parts than the class has checksums. After a correction, it
+            remains until MooseFS has moved the existing chunks.
+
+            Remedy: Start the named chunkservers, and stop no other one until the problem has ended. If the message
+            names a storage class, follow its advice. Otherwise wait.
+            """),
+    PLACEMENT_UNKNOWN(MINOR, SHARED, Guide.PROBLEM_LIST, """
+            A host has several chunkservers, and the leader cannot find out whether chunks depend on that host. The
+            cluster does not count as redundant, and `mfsha step-down` refuses to restart such a host.
+
+            Usual causes: `mfsexports.cfg` has only subdirectories, mfsmaster has not replied, or its version is a
+            MooseFS 4 before 4.57.
+
+            Remedy: Follow the message. The leader tries again every ten seconds.
+            """),
+    SEPARATION_OVERRIDDEN(MINOR, SHARED, Guide.PROBLEM_LIST, """
+            A storage class separates its copies by labels or by racks, but `CHUNKS_UNIQUE_MODE` replaces the separation
+            of every class. All copies of a chunk can therefore be in one room or rack.
+
+            Usual causes: The setting was added to keep copies on different hosts, as mfsha 0.7.0 advised.
+
+            Remedy: Append `/[IP]` or `/[RACK]` to the classes that have no separation. Then remove the setting from
+            `mfsmaster.cfg`, and run `mfsha apply`.
             """),
     PLACEHOLDERS_MISSING(MINOR, SHARED, Guide.PROBLEM_LIST, """
             The leader could not register or remove one of its [placeholder
@@ -528,7 +549,7 @@ public enum ProblemId {
             - A disk that is marked for removal is not emptied. This concerns chunks that have a copy on every
               chunkserver.
             - Chunks are not repaired, and a write to a file that several mounts share waits for 30 s. This concerns
-              sites with labels or `CHUNKS_UNIQUE_MODE`.
+              storage classes with labels or a separation, and sites with `CHUNKS_UNIQUE_MODE`.
 
             Usual causes: A chunkserver is absent while some chunks are missing, or MooseFS is still repairing chunks
             after its return.
@@ -542,8 +563,8 @@ public enum ProblemId {
             """),
     CHUNKS_REVERTED(DATA_AT_RISK, LOCAL, Guide.LOST_CHANGES, """
             mfsmaster found no current copy of some chunks, and has declared outdated copies current. Their files may
-            have lost confirmed writes. The problem is listed for seven days, and `mfsha history` keeps it. It is not
-            detected if `SYSLOG_MIN_LEVEL` hides mfsmaster's warnings.
+            have lost confirmed writes. The problem is listed until you run `mfsha history --acknowledge` on this node.
+            It is not detected if `SYSLOG_MIN_LEVEL` hides mfsmaster's warnings.
 
             Usual causes: [The chunkserver with the current copies was
             absent](../internals/rare-cases.md#data-is-reverted-after-two-hosts-restart-in-turn). Or a fault interrupted

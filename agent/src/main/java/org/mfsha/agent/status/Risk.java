@@ -18,8 +18,12 @@ public record Risk(Kind kind, boolean caused, String message) {
         QUORUM(true),
         /** No standby stores the changes, and {@code SYNCHRONOUS} is {@code strict}. */
         STRICT_COPY(true),
-        /** A chunkserver stops that may have the only copy of a chunk. */
+        /** Chunks may depend on the host that stops, until MooseFS has replicated them or they have been located. */
         CHUNK_COPIES(true),
+        /** Chunks may depend on that host, until the operator changes the site. */
+        CHUNK_PLACEMENT(true),
+        /** That host may have chunks whose storage class keeps one copy. */
+        SINGLE_COPIES(false),
         /** No node can take over if the leader fails. */
         FAILOVER(false),
         /** No standby stores the changes. */

@@ -11,6 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.status.Risk.Kind;
 import org.mfsha.core.NodeKind;
+import org.mfsha.moosefs.placement.HostLoss;
 import org.mfsha.moosefs.wire.MasterRelease;
 
 /**
@@ -57,6 +58,7 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         }
         problems = ProblemOrder.causesFirst(problems);
         Redundancy answer = whyNotRedundant(layout, problems)
+                .or(() -> chunkRisk(_ -> true))
                 .map(reason -> new Redundancy(false, reason))
                 .orElse(new Redundancy(true, promise()));
         return status.withRedundancy(answer, problems);
@@ -99,26 +101,44 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         }
         return status.recovery()
                 .filter(recovery -> recovery.phase() == RecoveryStatus.Phase.REGISTRATION)
-                .map(_ -> "the chunkservers have not reported all their copies yet")
-                .or(this::chunkRisk);
+                .map(_ -> "the chunkservers have not reported all their copies yet");
     }
 
-    /** The leader's counts reach the other nodes up to two seconds before its problem {@code chunks-endangered}. */
-    private Optional<String> chunkRisk() {
-        Optional<ChunkCounts> counts = status.fileSystem().flatMap(FileSystemStatus::chunks);
-        if (counts.isEmpty()) {
-            return Optional.of("the state of the chunks is unknown");
-        }
-        return counts.filter(chunks -> chunks.endangered() > 0)
-                .map(chunks -> ChunkCounts.phrase(chunks.endangered(), "is", "are") + " endangered");
+    private HostLoss hostLoss() {
+        return status.fileSystem()
+                .flatMap(FileSystemStatus::chunks)
+                .map(ChunkCounts::judgement)
+                .orElse(HostLoss.UNKNOWN);
+    }
+
+    /** Returns the most serious of the selected obstacles, unless the site has chosen it. */
+    private Optional<String> chunkRisk(Predicate<HostLoss.Kind> selected) {
+        return hostLoss().obstacles().stream()
+                .filter(each -> each.kind().answer() != HostLoss.Answer.YES && selected.test(each.kind()))
+                .map(HostLoss.Obstacle::reason)
+                .findFirst();
     }
 
     private String promise() {
-        return status.fileSystem()
-                .flatMap(FileSystemStatus::chunks)
-                .flatMap(ChunkCounts::unprotected)
-                .map(chunks -> "failover is ready, but " + chunks)
+        return hostLoss().obstacles().stream()
+                .map(HostLoss.Obstacle::reason)
+                .reduce((first, second) -> first + " and " + second)
+                .map(exceptions -> "failover is ready, but " + exceptions)
                 .orElse("the cluster can lose any one host");
+    }
+
+    private List<Risk> chunkRisksOf(String node, Set<String> hostAddresses) {
+        List<Risk> risks = new ArrayList<>();
+        for (HostLoss.Obstacle each : hostLoss().forHost(hostAddresses).obstacles()) {
+            String message = "files may be unreadable without " + node + ", because " + each.reason();
+            switch (each.kind().stop()) {
+                case PROCEED -> {}
+                case WARN -> risks.add(new Risk(Kind.SINGLE_COPIES, true, message));
+                case WAIT -> risks.add(new Risk(Kind.CHUNK_COPIES, true, message));
+                case REFUSE -> risks.add(new Risk(Kind.CHUNK_PLACEMENT, true, message));
+            }
+        }
+        return risks;
     }
 
     private static String inWords(ProblemId id) {
@@ -142,11 +162,10 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         if (!external && before.spareVotes() >= 0 && after.spareVotes() < 0 && needsQuorum(after)) {
             risks.add(new Risk(Kind.QUORUM, true, after.describeVotes()));
         }
-        if (disruption instanceof Disruption.Stop(String node, long chunks) && chunks > 0) {
-            risks.add(new Risk(
-                    Kind.CHUNK_COPIES,
-                    true,
-                    chunks + " chunks have only one of their copies, which may be on the chunkserver of " + node));
+        if (disruption instanceof Disruption.Stop(String node, Set<String> addresses)
+                && !addresses.isEmpty()
+                && status.leader().isPresent()) {
+            risks.addAll(chunkRisksOf(node, addresses));
         }
         boolean serves = after.leader().isPresent() && (external || after.spareVotes() >= 0);
         if (serves) {
@@ -230,9 +249,12 @@ public record RiskRule(Status status, boolean external, boolean strict) {
 
     /** Returns why a takeover would be unsafe or slow now, although that may end by itself. Empty if it would not. */
     public Optional<String> whyCrashMustWait() {
-        Redundancy redundancy = withRedundancy().redundancy().orElseThrow();
-        if (!redundancy.canLoseHost()) {
-            return Optional.of(redundancy.reason());
+        // Chunks that are missing already do not make a takeover less safe.
+        Optional<String> notRedundant = whyNotRedundant(
+                        layout(), withRedundancy().problems())
+                .or(() -> chunkRisk(kind -> kind != HostLoss.Kind.MISSING));
+        if (notRedundant.isPresent()) {
+            return notRedundant;
         }
         if (status.recovery().filter(RecoveryStatus::active).isPresent()) {
             return Optional.of("the recovery after the last takeover has not finished");
@@ -275,12 +297,12 @@ public record RiskRule(Status status, boolean external, boolean strict) {
 
     private Optional<String> masterRisk(Disruption disruption, Layout after) {
         return switch (disruption) {
-            case Disruption.Stop(String node, long _)
+            case Disruption.Stop(String node, Set<String> _)
             when isLeader(node) ->
                 after.leader().isPresent()
                         ? Optional.empty()
                         : Optional.of(node + " is the leader, and no hot standby is available to take over");
-            case Disruption.Stop(String node, long _) -> whyNeeded(node);
+            case Disruption.Stop(String node, Set<String> _) -> whyNeeded(node);
             case Disruption.Maintenance(String node) when status.leader().isEmpty() -> whyNeeded(node);
             default -> Optional.empty();
         };
@@ -406,7 +428,7 @@ public record RiskRule(Status status, boolean external, boolean strict) {
     private record Layout(Optional<String> leader, List<Member> members) {
         Layout after(Disruption disruption, boolean maySwitchOver) {
             return switch (disruption) {
-                case Disruption.Stop(String node, long _) -> {
+                case Disruption.Stop(String node, Set<String> _) -> {
                     Layout rest = maySwitchOver ? withLeaderOtherThan(node) : this;
                     yield new Layout(rest.leader.filter(name -> !name.equals(node)), rest.members)
                             .changing(node, member -> new Member(member.node(), false, false, false));

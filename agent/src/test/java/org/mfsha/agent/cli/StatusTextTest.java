@@ -54,14 +54,16 @@ final class StatusTextTest {
     void promisesToSurviveAnyHostOnlyIfNoChunkIsMissingOrSingle() {
         assertThat(StatusText.render(with(CONNECTED, COMPLETE))).contains("can lose any one host");
         assertThat(StatusText.render(with(CONNECTED, new ChunkCounts(5_000, 1, 0, 1_200))))
-                .contains("yes; failover is ready, but 1 chunk is missing and 1,200 chunks have one copy\n")
+                .contains("NO; 1 chunk is missing\n")
                 .contains("5,000 in total, 1 MISSING, 1,200 with one copy by design\n");
+        assertThat(StatusText.render(with(CONNECTED, new ChunkCounts(5_000, 0, 0, 1_200))))
+                .contains("yes; failover is ready, but 1,200 chunks have one copy\n");
     }
 
     @Test
     void endangeredChunksAreNotRedundantBeforeTheirProblemHasArrived() {
         assertThat(StatusText.render(with(CONNECTED, new ChunkCounts(5_000, 0, 12, 0))))
-                .contains("NO; 12 chunks are endangered");
+                .contains("NO; 12 chunks have only one of their copies");
     }
 
     @Test

@@ -6,7 +6,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Disks;
 import org.mfsha.moosefs.wire.MooseVersion;
@@ -24,24 +23,6 @@ final class KnownChunkserversTest {
     private Collection<Long> list(boolean connected, long version, long seconds) {
         known.accept(new ChunkserverList(List.of(server(connected))), version, seconds * SECOND);
         return known.absentSince(seconds * SECOND).values();
-    }
-
-    private long countWaiting(boolean connected, long missing, boolean registering) {
-        var list = new ChunkserverList(List.of(server(connected)));
-        var chunks = new ChunkProgress(0, 0, 0, missing, registering, false, 2, 2, 1, 0, 0);
-        known.recordCounts(list, chunks);
-        return known.chunksOnAbsentServers(list, chunks);
-    }
-
-    @Test
-    void chunkThatWasMissingBeforeDoesNotWaitForAnAbsentChunkserver() {
-        assertThat(countWaiting(true, 1, false)).isZero();
-        assertThat(countWaiting(false, 1, false)).isZero();
-        assertThat(countWaiting(true, 1, false)).isZero();
-        assertThat(countWaiting(false, 61, false)).isEqualTo(60);
-
-        assertThat(countWaiting(true, 61, true)).isZero();
-        assertThat(countWaiting(false, 61, false)).isEqualTo(60);
     }
 
     @Test
@@ -67,17 +48,5 @@ final class KnownChunkserversTest {
         list(true, 10, 83);
         list(false, 10, 84);
         assertThat(known.longAbsent(90 * SECOND)).isEmpty();
-    }
-
-    @Test
-    void chunkThatIsLostAfterAChunkserverWasRetiredDoesNotWaitForIt() {
-        assertThat(countWaiting(false, 0, false)).isZero();
-        assertThat(countWaiting(false, 1, false)).isZero();
-    }
-
-    @Test
-    void agentThatStartsDuringAnAbsenceCannotDistinguishLostChunksFromWaitingOnes() {
-        assertThat(countWaiting(false, 1, false)).isOne();
-        assertThat(known.hasCountedLostChunks()).isFalse();
     }
 }

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.master.InterposedMaster;
+import org.mfsha.agent.serving.vip.AgentConnection;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.linux.net.LoanChannel;
 import org.mfsha.moosefs.wire.AppendReservations;

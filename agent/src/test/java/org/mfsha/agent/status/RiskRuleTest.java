@@ -8,11 +8,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.core.election.PauseView;
+import org.mfsha.moosefs.placement.HostLoss;
 
 final class RiskRuleTest {
     private static final String HEALTHY = "m1 leader, m2 standby hot sync, w1 witness";
@@ -115,9 +118,50 @@ final class RiskRuleTest {
                 .noneMatch(Risk::isOutage);
     }
 
+    /** Returns the rule for a status that has passed through JSON, with an obstacle on the host 10.0.0.3. */
+    private static RiskRule withObstacle(HostLoss.Kind kind) {
+        var obstacle = new HostLoss.Obstacle(kind, List.of("10.0.0.3"), "the reason", Optional.empty());
+        var chunks = new ChunkCounts(9, 0, 0, 0, Optional.of(new HostLoss(List.of(obstacle))));
+        Object fileSystem = Map.of("chunks", RecordJson.toMap(chunks));
+        return new RiskRule(RiskExamples.with(rule(HEALTHY).status(), "fileSystem", fileSystem), false, false);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ONE_COPY, false, CHUNK_COPIES",
+        "RULE, false, CHUNK_PLACEMENT",
+        "NOT_MOVED, false, CHUNK_COPIES",
+        "MISSING, false,",
+        "NO_EVIDENCE, false, CHUNK_PLACEMENT",
+        "PENDING, false, CHUNK_COPIES",
+        "ONLY_HOST, true, CHUNK_PLACEMENT",
+        "NEW_CHUNKS, true, CHUNK_COPIES",
+        "SINGLE_COPY, true,"
+    })
+    void obstacleDecidesTheRedundancyAndTheStopOfItsHost(HostLoss.Kind kind, boolean redundant, Risk.Kind outage) {
+        RiskRule rule = withObstacle(kind);
+
+        assertThat(rule.withRedundancy().redundancy().orElseThrow())
+                .isEqualTo(new Redundancy(redundant, (redundant ? "failover is ready, but " : "") + "the reason"));
+        assertThat(rule.risksOf(new Disruption.Stop("w1", Set.of("10.0.0.3"))))
+                .filteredOn(Risk::isOutage)
+                .extracting(Risk::kind)
+                .isEqualTo(Stream.ofNullable(outage).toList());
+        assertThat(rule.risksOf(new Disruption.Stop("w1", Set.of("10.0.0.4")))).noneMatch(Risk::isOutage);
+        assertThat(rule.risksOf(new Disruption.Stop("w1"))).noneMatch(Risk::isOutage);
+    }
+
     @Test
-    void stopOfChunkserverIsAnOutageWhileChunksHaveOneCopy() {
-        assertThat(rule(HEALTHY).risksOf(new Disruption.Stop("w1", 7)))
+    void chunksThatAreMissingAlreadyDoNotPreventATestOfTheFailover() {
+        assertThat(withObstacle(HostLoss.Kind.MISSING).whyCrashMustWait()).isEmpty();
+        assertThat(withObstacle(HostLoss.Kind.PENDING).whyCrashMustWait()).contains("the reason");
+    }
+
+    @Test
+    void stopOfAHostIsAnOutageWhileTheChunksAreUnknown() {
+        var rule = new RiskRule(RiskExamples.with(rule(HEALTHY).status(), "fileSystem", Map.of()), false, false);
+
+        assertThat(rule.risksOf(new Disruption.Stop("w1", Set.of("10.0.0.3"))))
                 .filteredOn(Risk::isOutage)
                 .extracting(Risk::kind)
                 .containsExactly(Risk.Kind.CHUNK_COPIES);

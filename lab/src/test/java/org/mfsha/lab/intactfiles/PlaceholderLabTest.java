@@ -112,7 +112,7 @@ class PlaceholderLabTest {
             SmallCluster.join(appenders);
 
             if (!plain) {
-                assertThat(site.cluster().mfsha(master, "status").output()).doesNotContain("chunks-missing");
+                assertThat(site.cluster().mfsha(master, "status").output()).contains("[chunks-missing]");
                 assertThat(site.cluster().log(master)).containsOnlyOnce("chunk replication is enabled");
             }
         }
@@ -160,7 +160,7 @@ class PlaceholderLabTest {
             var slowest = new AtomicLong();
             List<Future<?>> appenders = new ArrayList<>();
             for (Path log : createSharedLog(lab, leader)) {
-                appenders.add(site.submit(() -> appendAndClose(log, slowest)));
+                appenders.add(site.submit(() -> appendAndClose(log, slowest, 200)));
             }
             for (Future<?> appender : appenders) {
                 appender.get(ALL_APPENDS_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
@@ -178,6 +178,51 @@ class PlaceholderLabTest {
         }
     }
 
+    /** The appends continue while the chunkserver stops. Plain MooseFS is the control. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void sharedAppendsDoNotWaitForATimeoutWhenAChunkserverOfASeparatingClassStops(boolean plain) throws Exception {
+        try (SmallCluster site =
+                plain ? SmallCluster.startPlain(Layout.PAIR, PAIR) : SmallCluster.start(Layout.PAIR, PAIR)) {
+            Lab lab = site.lab();
+            var tools = new ClientTools(lab.host("client1"));
+            tools.createStorageClass("apart", "-K", "2*/[IP]");
+            tools.run("mfssetsclass", "apart", lab.mount("client1").toString());
+            String master = site.master();
+            List<Path> logs = createSharedLog(lab, master);
+            List<Duration> waits = new ArrayList<>();
+            for (int round = 0; round < Integer.getInteger("mfsha.rounds", 3); round++) {
+                Files.write(logs.getFirst(), new byte[64]);
+                if (!plain) {
+                    site.cluster().awaitPlaceholders(2);
+                }
+                var slowest = new AtomicLong();
+                var stopped = new AtomicBoolean();
+                List<Future<?>> appenders = new ArrayList<>();
+                for (Path log : logs) {
+                    appenders.add(site.submit(() -> {
+                        while (!stopped.get()) {
+                            var _ = appendAndClose(log, slowest, 1);
+                        }
+                        return log;
+                    }));
+                }
+                long pid = lab.processes(site.cluster().otherCandidate(master), CHUNKSERVER)
+                        .getFirst()
+                        .pid();
+                Commands.run("kill", Long.toString(pid));
+                Thread.sleep(Duration.ofSeconds(10)); // The duration of the fault.
+                stopped.set(true);
+                SmallCluster.join(appenders);
+                waits.add(Duration.ofMillis(slowest.get() / 1_000_000));
+                lab.start(site.cluster().otherCandidate(master));
+                site.awaitRecovery();
+            }
+            System.out.printf("RESULT %s: the slowest appends took %s%n", plain ? "plain" : "mfsha", waits);
+            assertThat(waits).allMatch(wait -> plain || wait.compareTo(LOCK_WAIT_TIMEOUT) < 0);
+        }
+    }
+
     private static void useLabels(Lab lab) throws Exception {
         for (Host host : lab.chunkserverHosts()) {
             String label = host.name().equals("m1") ? "A" : "B";
@@ -187,8 +232,8 @@ class PlaceholderLabTest {
         Await.until(
                 "the labels",
                 Cluster.TIMEOUT,
-                () -> lab.queryMaster(Cluster.TIMEOUT, MasterProbe::chunkservers)
-                        .hasLabels());
+                () -> lab.queryMaster(Cluster.TIMEOUT, MasterProbe::chunkservers).servers().stream()
+                        .allMatch(server -> server.labels() != 0));
         var tools = new ClientTools(lab.host("client1"));
         tools.createStorageClass("ab", "-K", "A,B");
         tools.run("mfssetsclass", "ab", lab.mount("client1").toString());
@@ -199,8 +244,8 @@ class PlaceholderLabTest {
         Commands.run("kill", "-HUP", Long.toString(pid));
     }
 
-    private static Path appendAndClose(Path log, AtomicLong slowestNanos) throws IOException {
-        for (int count = 0; count < 200 && slowestNanos.get() < LOCK_WAIT_TIMEOUT.toNanos(); count++) {
+    private static Path appendAndClose(Path log, AtomicLong slowestNanos, int times) throws IOException {
+        for (int count = 0; count < times && slowestNanos.get() < LOCK_WAIT_TIMEOUT.toNanos(); count++) {
             long startedAt = System.nanoTime();
             Files.write(log, new byte[64], StandardOpenOption.APPEND);
             slowestNanos.accumulateAndGet(System.nanoTime() - startedAt, Math::max);

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -98,8 +99,8 @@ class SmallSiteLabTest {
             site.outdateCopiesOfStandby("images");
             String leader = cluster.leader().node();
             lab.kill(leader, new ProcessSelector.Named("mfschunkserver"));
-            cluster.awaitProblem("w1", "chunks-missing", "restore them", "mfsfilerepair");
-            cluster.awaitProblem("w1", "chunks-endangered", IMAGES * CHUNKS + " chunks");
+            cluster.awaitProblem("w1", "chunks-missing", IMAGES * CHUNKS + " chunks", "restore them", "mfsfilerepair");
+            assertThat(cluster.mfsha("w1", "status").output()).contains("Redundant:  NO", "CRITICAL");
 
             var absent = new InetSocketAddress(lab.host(leader).address(), ChunkserverList.DEFAULT_PORT);
             ChunkserverList remaining = lab.queryMaster(Cluster.TIMEOUT, master -> {
@@ -107,7 +108,7 @@ class SmallSiteLabTest {
                 return master.chunkservers();
             });
             assertThat(remaining.servers()).hasSize(1);
-            cluster.awaitNoProblem("w1", "chunks-endangered");
+            cluster.awaitProblem("w1", "chunks-missing", "all chunkservers are connected");
             new ClientTools(lab.host("client1")).run("mfsfilerepair", lab.mount("client1") + "/images/image0");
 
             assertThat(site.read("images", 1)).contains(1L);
@@ -270,21 +271,47 @@ class SmallSiteLabTest {
 
     @Test
     @Tag("long")
-    void hostThatCanHaveAllCopiesOfAChunkIsReported() throws Exception {
-        try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 0, 0), prepared -> {
+    void hostThatCanHaveAllCopiesOfAChunkIsReportedUntilTheyHaveMoved() throws Exception {
+        try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 0, 1), prepared -> {
             for (String host : List.of("m1", "m1", "m2")) {
                 prepared.lab().installChunkserver(host);
+                Path exports = prepared.lab().host(host).etc("mfsexports.cfg");
+                Files.writeString(
+                        exports, Files.readString(exports).replace("alldirs,maproot", "alldirs,admin,maproot"));
             }
         })) {
-            cluster.awaitProblem("w1", "chunks-endangered", "CHUNKS_UNIQUE_MODE");
+            Lab lab = cluster.lab();
+            lab.awaitChunkserverDisks(Cluster.TIMEOUT);
+            for (int file = 0; file < 30; file++) {
+                Files.writeString(lab.mount("client1").resolve("file" + file), "content");
+            }
+            cluster.awaitProblem("m1", "chunks-endangered", "several chunkservers (m1)", "/[IP]");
+            assertThat(cluster.mfsha("m1", "step-down").output()).contains("refused", "unreadable without m1");
 
-            Files.writeString(
-                    cluster.lab().host("m1").etc("mfsmaster.cfg"),
-                    "CHUNKS_UNIQUE_MODE = 1\n",
-                    StandardOpenOption.APPEND);
-            assertThat(cluster.mfsha("m1", "apply").exit()).isZero();
+            var tools = new ClientTools(lab.host("client1"));
+            tools.createStorageClass("apart", "-K", "2*/[IP]");
+            tools.run("mfssetsclass", "-r", "apart", lab.mount("client1").toString());
+            cluster.awaitProblem("w1", "chunks-endangered", "on one host (m1)", "while MooseFS moves them");
+            for (int file = 0; file < 30; file++) { // mfsmaster's loop would reach the chunks only after minutes.
+                Files.writeString(lab.mount("client1").resolve("file" + file), "more", StandardOpenOption.APPEND);
+            }
 
-            cluster.awaitNoProblem("w1", "chunks-endangered");
+            cluster.awaitOutput("w1", "status", "the cluster can lose any one host");
+            assertThat(countChunkFiles(lab.host("m2"))).isEqualTo(30);
+            assertThat(cluster.mfsha("w1", "status").output()).contains("Mounts:       1 connected\n");
+
+            lab.kill(cluster.leader().node(), ProcessSelector.MFSMASTER);
+            cluster.awaitOutput("w1", "status", "epoch 2");
+            cluster.awaitOutput("w1", "status", "the cluster can lose any one host");
+            assertThat(cluster.mfsha("m1", "step-down").output()).contains("can now be restarted");
+        }
+    }
+
+    private static long countChunkFiles(Host host) throws IOException {
+        try (Stream<Path> files =
+                Files.walk(Path.of(Files.readAllLines(host.etc("mfshdd.cfg")).getFirst()))) {
+            return files.filter(file -> file.getFileName().toString().startsWith("chunk_"))
+                    .count();
         }
     }
 }

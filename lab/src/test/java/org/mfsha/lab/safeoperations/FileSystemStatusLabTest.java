@@ -83,6 +83,7 @@ class FileSystemStatusLabTest {
                         node,
                         "no problem",
                         status -> !status.recovering() && status.problems().isEmpty());
+                cluster.awaitOutput(node, "status", "Redundant:  yes");
             }
 
             long deadline = System.nanoTime() + WORK.toNanos();

@@ -134,7 +134,7 @@ class RiskLabTest extends SharedClusterTests {
                     () -> converged.mfsha(node, "doctor").output().contains("[chunks-endangered]"));
 
             Path output = start(converged, node, directory.resolve("step-down.log"), "step-down");
-            awaitOutput(output, "only one of their copies");
+            awaitOutput(output, "1 chunk has only one of its copies");
             assertThat(converged.mfsha(node, "step-down", "--agent-only")).returns(0, Commands.Result::exit);
             assertThat(output).content().doesNotContain("can now be restarted");
 

@@ -4,7 +4,7 @@ import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 
-/** The IPv4 addresses to which an export applies, as unsigned numbers. Both ends are included. */
+/** The IPv4 addresses to which an export or a rack applies, as unsigned numbers. Both ends are included. */
 record AddressRange(long first, long last) {
     private static final long ALL = 0xffff_ffffL;
 
@@ -40,6 +40,11 @@ record AddressRange(long first, long last) {
 
     private static long toUnsigned(InetAddress address) {
         return Integer.toUnsignedLong(ByteBuffer.wrap(address.getAddress()).getInt());
+    }
+
+    /** Returns the lowest address other than 0.0.0.0. In a network, no host has that one. */
+    InetAddress anyAddress() {
+        return Inet4Address.ofLiteral(Long.toString(Math.max(first, 1)));
     }
 
     boolean contains(InetAddress address) {

@@ -114,6 +114,15 @@ public final class ExportTable {
                 .collect(Collectors.toSet());
     }
 
+    /** Returns a request that mfsmaster admits to the root directory; empty if no export has that directory. */
+    public Optional<Request> requestForRoot(int version) {
+        return entries.stream()
+                .filter(entry -> entry.directory.isEmpty())
+                .map(entry -> new Request(entry.clients.anyAddress(), version, "/", entry.options.password()))
+                .filter(request -> rightsOf(request) != Rights.REFUSED)
+                .findFirst();
+    }
+
     /** Returns the rights that a mount gets when it registers. */
     public Rights rightsOf(Request request) {
         String mounted = normalize(request.directory());

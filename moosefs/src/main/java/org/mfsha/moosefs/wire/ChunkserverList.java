@@ -15,9 +15,8 @@ import java.util.List;
  *
  * @param servers the real chunkservers
  * @param placeholders the entries of {@link PlaceholderChunkserver}s, which no other method considers
- * @param hasLabels whether any connected chunkserver has a label (LABELS in mfschunkserver.cfg(5))
  */
-public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> placeholders, boolean hasLabels) {
+public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> placeholders) {
     /** The default of CSSERV_LISTEN_PORT, at which a chunkserver accepts clients and other chunkservers. */
     public static final int DEFAULT_PORT = 9422;
 
@@ -30,9 +29,9 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
         placeholders = List.copyOf(placeholders);
     }
 
-    /** Creates a list without placeholders and labels. */
+    /** Creates a list without placeholders. */
     public ChunkserverList(List<Chunkserver> servers) {
-        this(servers, List.of(), false);
+        this(servers, List.of());
     }
 
     /** The space that a chunkserver has reported. An operator marks a disk for removal in mfshdd.cfg(5). */
@@ -62,6 +61,7 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
      * @param maintenance whether an operator has put it into MooseFS's chunkserver maintenance mode
      * @param disks the kinds of its disks
      * @param labels its labels, with bit 0 for A; 0 if it is not connected
+     * @param full whether its regular disks have too little space for mfsmaster to put further copies there
      */
     public record Chunkserver(
             String address,
@@ -70,11 +70,12 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
             boolean connected,
             boolean maintenance,
             Disks disks,
-            int labels) {
-        /** Creates a chunkserver without labels. */
+            int labels,
+            boolean full) {
+        /** Creates a chunkserver with free space, and without labels. */
         public Chunkserver(
                 String address, int port, MooseVersion version, boolean connected, boolean maintenance, Disks disks) {
-            this(address, port, version, connected, maintenance, disks, 0);
+            this(address, port, version, connected, maintenance, disks, 0, false);
         }
 
         /** Returns {@code ADDRESS:PORT}, which identifies the chunkserver. */
@@ -115,13 +116,11 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
         PayloadReader in = new PayloadReader(context, packet);
         List<Chunkserver> servers = new ArrayList<>();
         List<Chunkserver> placeholders = new ArrayList<>();
-        boolean hasLabels = false;
         while (in.remaining() > 0) {
             Chunkserver entry = parseEntry(in, masterVersion.hasExtendedReplies());
             (entry.port() == PlaceholderChunkserver.PORT ? placeholders : servers).add(entry);
-            hasLabels |= entry.labels() != 0;
         }
-        return new ChunkserverList(servers, placeholders, hasLabels);
+        return new ChunkserverList(servers, placeholders);
     }
 
     private static Chunkserver parseEntry(PayloadReader in, boolean hasTwoAddresses) throws ProtocolException {
@@ -131,16 +130,18 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
         String address = Ipv4.dotted(in.i32());
         in.skip(hasTwoAddresses ? 4 : 0); // the address as mapped for the requester (multilan.c)
         int port = in.i32() >>> Short.SIZE; // followed by the id
-        Disks disks = parseDisks(in);
+        long used = in.i64();
+        long total = in.i64();
+        // matocsserv.c: a replication needs 1 % of free space, and a new chunk needs room for itself.
+        boolean full = total != 0 && total - used <= Math.max(total / 100, MooseConstants.CHUNK_BYTES);
+        Disks disks = parseDisks(in, total != 0);
         in.skip(4 + 4 + 4); // errors, load, grace
         int labels = in.i32();
         in.skip(1); // removal status
-        return new Chunkserver(address, port, version, (flags & 1) == 0, (flags & 2) != 0, disks, labels);
+        return new Chunkserver(address, port, version, (flags & 1) == 0, (flags & 2) != 0, disks, labels, full);
     }
 
-    private static Disks parseDisks(PayloadReader in) throws ProtocolException {
-        in.skip(8); // used space
-        boolean regular = in.i64() != 0;
+    private static Disks parseDisks(PayloadReader in, boolean regular) throws ProtocolException {
         in.skip(4 + 8); // chunks, and the used space of the disks that are marked for removal
         boolean marked = in.i64() != 0;
         boolean hasMarkedChunks = in.i32() != 0;

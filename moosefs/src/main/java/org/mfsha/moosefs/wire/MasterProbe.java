@@ -156,11 +156,19 @@ public final class MasterProbe implements AutoCloseable {
                 exchangeLocked(Packet.empty(Packet.CHUNKS_MATRIX), Packet.CHUNKS_MATRIX_REPLY), channel.peer());
     }
 
-    /** Requests all sessions, including the disconnected ones. See {@link SessionList#pause} before you repeat this. */
+    /**
+     * Requests the sessions of all mounts, including the disconnected ones. See {@link SessionList#pause} before you
+     * repeat this.
+     */
     public SessionList sessions() throws IOException {
         MooseVersion master = masterVersion();
-        return SessionList.parse(
+        SessionList all = SessionList.parse(
                 exchangeLocked(SessionList.request(master), Packet.SESSION_LIST_REPLY), master, channel.peer());
+        return new SessionList(
+                all.sessions().stream()
+                        .filter(session -> !session.mountPoint().equals(ChunkLocationClient.MOUNT_POINT))
+                        .toList(),
+                all.pause());
     }
 
     /**

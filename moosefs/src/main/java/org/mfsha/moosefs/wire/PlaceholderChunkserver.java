@@ -5,9 +5,8 @@ import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -34,7 +33,6 @@ public final class PlaceholderChunkserver implements AutoCloseable {
     private static final int BEGIN_BYTES = 55;
     private static final int ACCEPTED = 0;
     private static final int CHALLENGE = 3;
-    private static final int CHALLENGE_BYTES = 32;
     private static final int MAX_PAYLOAD_BYTES = 4_096;
 
     /** The longest timeout that a chunkserver can choose. The placeholder thus outlasts a frozen agent. */
@@ -86,8 +84,10 @@ public final class PlaceholderChunkserver implements AutoCloseable {
     private void register(int number, MooseVersion version, Optional<String> authCode) throws IOException {
         channel.send(begin(number, version, new byte[0]));
         byte[] reply = channel.expect(MATOCS_MASTER_ACK, timeout).payload();
-        if (reply.length == 1 + CHALLENGE_BYTES && reply[0] == CHALLENGE && authCode.isPresent()) {
-            channel.send(begin(number, version, response(reply, authCode.get())));
+        if (reply.length == 1 + Challenge.BYTES && reply[0] == CHALLENGE && authCode.isPresent()) {
+            byte[] secret = authCode.get().getBytes(StandardCharsets.ISO_8859_1);
+            byte[] response = Challenge.response(Arrays.copyOfRange(reply, 1, reply.length), secret);
+            channel.send(begin(number, version, response));
             reply = channel.expect(MATOCS_MASTER_ACK, timeout).payload();
         }
         if (reply.length == 0 || reply[0] != ACCEPTED) {
@@ -108,19 +108,6 @@ public final class PlaceholderChunkserver implements AutoCloseable {
                 .putLong(1) // used space
                 .putLong(1); // total space; the chunks and the disks that are marked for removal stay 0
         return new Packet(CSTOMA_REGISTER, payload.array());
-    }
-
-    /** Computes the digest of matocsserv.c, matocsserv_check_password. The challenge follows the reply's first byte. */
-    private static byte[] response(byte[] reply, String authCode) {
-        try {
-            MessageDigest md5 = MessageDigest.getInstance("MD5");
-            md5.update(reply, 1, CHALLENGE_BYTES / 2);
-            md5.update(authCode.getBytes(StandardCharsets.ISO_8859_1));
-            md5.update(reply, 1 + CHALLENGE_BYTES / 2, CHALLENGE_BYTES / 2);
-            return md5.digest();
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java runtime lacks MD5", e);
-        }
     }
 
     /**

@@ -11,7 +11,9 @@ import java.util.function.BinaryOperator;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.mfsha.moosefs.files.Printable;
+import org.mfsha.moosefs.wire.StorageClasses.Mode;
 import org.mfsha.moosefs.wire.StorageClasses.Rule;
+import org.mfsha.moosefs.wire.StorageClasses.State;
 import org.mfsha.moosefs.wire.StorageClasses.StorageClass;
 
 /** Decodes MATOCL_SCLASS_INFO (storageclass.c, sclass_info; 3.0.117, and format 5 of 4.57.5 and 4.59.2). */
@@ -20,9 +22,12 @@ final class StorageClassReader {
     private static final byte FORMAT = 5;
     private static final int EXPRESSION_BYTES = 128;
     private static final int ANY_LABEL = 0x3f;
+    private static final int NEEDS_OVERLOADED_SERVERS = 2;
+    private static final int MODE_OF_CLASS = 0xff;
 
     /** The fixed part of a rule. If it has checksum parts, the rule uses erasure coding. */
-    private record Header(int expressions, int checksumParts, int distinct) {}
+    private record Header(
+            boolean overloaded, int expressions, int dataParts, int checksumParts, int distinct, Mode mode) {}
 
     private StorageClassReader() {}
 
@@ -53,64 +58,83 @@ final class StorageClassReader {
         int states = isVersion4 ? 3 : 2;
         int formats = isVersion4 ? 2 : 1; // copies and erasure coding
         long[] chunks = new long[states];
+        long[] encoded = new long[states];
         long[] belowGoal = new long[states];
+        long[] aboveGoal = new long[states];
         for (int row = 0; row < 3 * formats; row++) { // below, at and above the goal
             for (int state = 0; state < states; state++) {
                 long count = in.nonNegative64("number of chunks");
                 chunks[state] += count;
-                belowGoal[state] += row == 0 ? count : 0;
+                encoded[state] += row % formats == 1 ? count : 0;
+                belowGoal[state] += row / formats == 0 ? count : 0;
+                aboveGoal[state] += row / formats == 2 ? count : 0;
             }
         }
-        in.skip(isVersion4 ? 20 : 4); // permissions, modes, and the conditions for archiving
-        Header create = readHeader(in, isVersion4, false);
+        in.skip(isVersion4 ? 6 : 1); // priority and permissions
+        int mode = in.u8();
+        in.skip(isVersion4 ? 13 : 2); // the conditions for archiving and for the trash
+        Header header = readHeader(in, isVersion4, false, mode);
         List<Header> headers = new ArrayList<>();
         for (int state = 0; state < states; state++) {
-            headers.add(readHeader(in, isVersion4, isVersion4 && state > 0));
+            headers.add(readHeader(in, isVersion4, isVersion4 && state > 0, mode));
         }
-        int created = readCopies(in, create, isVersion4).size();
-        List<Rule> rules = new ArrayList<>();
+        Rule create = readRule(in, header, isVersion4);
+        List<State> all = new ArrayList<>();
         for (int state = 0; state < states; state++) {
-            Header header = headers.get(state);
-            rules.add(new Rule(readCopies(in, header, isVersion4), header.distinct(), chunks[state], belowGoal[state]));
+            Rule rule = readRule(in, headers.get(state), isVersion4);
+            all.add(new State(rule, chunks[state], encoded[state], belowGoal[state], aboveGoal[state]));
         }
         return new StorageClass(
-                name,
-                assigned,
-                created > 0 ? created : rules.getFirst().copies().size(),
-                List.copyOf(rules));
+                name, assigned, create.pieces().isEmpty() ? all.getFirst().rule() : create, List.copyOf(all));
     }
 
-    private static Header readHeader(PayloadReader in, boolean isVersion4, boolean hasParts) throws ProtocolException {
-        in.skip(1); // whether the rule can be fulfilled
-        var header = new Header(in.u8(), hasParts ? in.u8() & 0xf : 0, isVersion4 ? in.i32() : 0);
-        in.skip(isVersion4 ? 1 : 0); // strictness
-        return header;
-    }
-
-    private static List<IntPredicate> readCopies(PayloadReader in, Header header, boolean isVersion4)
+    private static Header readHeader(PayloadReader in, boolean isVersion4, boolean hasParts, int modeOfClass)
             throws ProtocolException {
-        List<IntPredicate> copies = new ArrayList<>();
+        boolean overloaded = in.u8() == NEEDS_OVERLOADED_SERVERS;
+        int expressions = in.u8();
+        int parts = hasParts ? in.u8() : 0;
+        int distinct = isVersion4 ? in.i32() : 0;
+        int ownMode = isVersion4 ? in.u8() : MODE_OF_CLASS;
+        Mode mode = switch (ownMode == MODE_OF_CLASS ? modeOfClass : ownMode) {
+            case 0 -> Mode.LOOSE;
+            case 2 -> Mode.STRICT;
+            default -> Mode.DEFAULT;
+        };
+        return new Header(overloaded, expressions, parts >> 4, parts & 0xf, distinct, mode);
+    }
+
+    private static Rule readRule(PayloadReader in, Header header, boolean isVersion4) throws ProtocolException {
+        List<IntPredicate> pieces = new ArrayList<>();
+        boolean hasLabels = false;
         for (int i = 0; i < header.expressions(); i++) {
-            copies.add(isVersion4 ? readExpression(in) : readMasks(in));
+            Optional<IntPredicate> expression = isVersion4 ? readExpression(in) : readMasks(in);
+            hasLabels |= expression.isPresent();
+            pieces.add(expression.orElse(_ -> true));
             in.skip(2); // number of matching chunkservers
         }
-        if (header.checksumParts() == 0) {
-            return List.copyOf(copies);
+        boolean isEncoded = header.checksumParts() > 0;
+        if (isEncoded) { // One expression applies to all parts. A second one applies to the checksums.
+            IntPredicate data = pieces.isEmpty() ? _ -> true : pieces.getFirst();
+            IntPredicate checksum = pieces.size() < 2 ? data : pieces.getLast();
+            pieces = new ArrayList<>(Collections.nCopies(header.dataParts(), data));
+            pieces.addAll(Collections.nCopies(header.checksumParts(), checksum));
         }
-        IntPredicate anyPart = copies.stream().reduce(IntPredicate::or).orElse(_ -> true);
-        return Collections.nCopies(header.checksumParts() + 1, anyPart);
+        int needed = isEncoded ? header.dataParts() : 1;
+        return new Rule(List.copyOf(pieces), needed, hasLabels, header.distinct(), header.mode(), header.overloaded());
     }
 
-    /** A chunkserver must have all labels of one of the masks. Without a mask, any chunkserver matches. */
-    private static IntPredicate readMasks(PayloadReader in) throws ProtocolException {
+    /** A chunkserver must have all labels of one of the masks. Empty if any chunkserver matches. */
+    private static Optional<IntPredicate> readMasks(PayloadReader in) throws ProtocolException {
         int[] masks = IntStream.of(in.i32(), in.i32(), in.i32(), in.i32())
                 .takeWhile(mask -> mask != 0)
                 .toArray();
-        return labels -> masks.length == 0 || IntStream.of(masks).anyMatch(mask -> (labels & mask) == mask);
+        return masks.length == 0
+                ? Optional.empty()
+                : Optional.of(labels -> IntStream.of(masks).anyMatch(mask -> (labels & mask) == mask));
     }
 
-    /** The expression is in postfix notation (MFSCommunication.h, SCLASS_EXPR_TYPE_MASK). An empty one matches all. */
-    private static IntPredicate readExpression(PayloadReader in) throws ProtocolException {
+    /** The expression is in postfix notation (MFSCommunication.h, SCLASS_EXPR_TYPE_MASK). Empty for {@code *}. */
+    private static Optional<IntPredicate> readExpression(PayloadReader in) throws ProtocolException {
         byte[] codes = in.bytes(EXPRESSION_BYTES);
         Deque<IntPredicate> operands = new ArrayDeque<>();
         for (int i = 0; i < codes.length && codes[i] != 0; i++) {
@@ -123,7 +147,8 @@ final class StorageClassReader {
             };
             operands.push(result);
         }
-        return operands.isEmpty() ? _ -> true : operands.pop();
+        boolean isAny = codes[0] == 0 || (codes[0] == (byte) 0xff && codes[1] == 0);
+        return isAny ? Optional.empty() : Optional.of(operands.pop());
     }
 
     private static IntPredicate combine(Deque<IntPredicate> operands, int count, BinaryOperator<IntPredicate> operator)

@@ -1,15 +1,10 @@
 package org.mfsha.moosefs.wire;
 
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.function.IntPredicate;
-import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 
 /**
- * The master's storage classes (mfsscadmin(1)), as far as they determine the redundancy of chunks. Immutable.
+ * The master's storage classes (mfsscadmin(1)), as far as they determine where chunks are stored. Immutable.
  *
  * @param endangeredChunks the value of {@link ChunkProgress#endangeredChunks} at the time of the classes' counts
  */
@@ -23,101 +18,66 @@ public record StorageClasses(List<StorageClass> classes, long endangeredChunks) 
      * One class.
      *
      * @param assigned whether any file or directory has it
-     * @param createdCopies the number of copies of a new chunk
-     * @param states the rules for the states keep, archive and trash, in this order
+     * @param create the rule for new chunks
+     * @param states the rules for the states keep, archive and trash, in this order. A state that the class does not
+     *     define has neither pieces nor chunks
      */
-    public record StorageClass(String name, boolean assigned, int createdCopies, List<Rule> states) {
-        /** Counts the chunks that lack copies, if the chunks of this class start with a single copy. */
-        private long awaitingSecondCopy() {
-            boolean startsWithOne =
-                    createdCopies == 1 || states.getFirst().copies().size() == 1;
-            return startsWithOne
-                    ? states.stream()
-                            .filter(rule -> rule.copies().size() > 1)
-                            .mapToLong(Rule::belowGoal)
-                            .sum()
-                    : 0;
+    public record StorageClass(String name, boolean assigned, Rule create, List<State> states) {
+        /** Returns the rule for chunks that are neither archived nor in the trash. */
+        public Rule keep() {
+            return states.getFirst().rule();
+        }
+
+        /** Returns whether any chunk has this class. */
+        public boolean hasChunks() {
+            return states.stream().anyMatch(state -> state.chunks() > 0);
         }
     }
 
     /**
-     * The placement of a class's chunks in one state.
+     * The chunks of a class in one state.
      *
-     * @param copies for each copy, a test of a chunkserver's labels. For erasure coding, there is one for each part
-     *     that must be lost before the data is
-     * @param distinct the labels, or the bits for the address and the rack, in which the chunkservers must differ
-     * @param chunks the number of chunks in this state
-     * @param belowGoal the number of those that lack a copy
+     * @param encoded the number of those that are stored as erasure-coded parts
+     * @param belowGoal the number of those that lack a copy or a part
+     * @param aboveGoal the number of those that have too many, including one that is still being written
      */
-    public record Rule(List<IntPredicate> copies, int distinct, long chunks, long belowGoal) {
-        private static final int ADDRESS_OR_RACK = 3 << 26;
+    public record State(Rule rule, long chunks, long encoded, long belowGoal, long aboveGoal) {}
 
-        private boolean fitsOnHost(List<Chunkserver> host, List<Chunkserver> all) {
-            if (copies.size() < 2 || host.size() < copies.size() || (distinct & ADDRESS_OR_RACK) != 0) {
-                return false;
-            }
-            // If the labels cannot be satisfied at all, the master may use any chunkserver.
-            return isSatisfiedBy(host) || !isSatisfiedBy(all);
-        }
-
-        private boolean isSatisfiedBy(List<Chunkserver> servers) {
-            long groups = servers.stream()
-                    .map(server -> server.labels() & distinct)
-                    .distinct()
-                    .count();
-            Map<Chunkserver, IntPredicate> placed = new HashMap<>();
-            for (IntPredicate copy : copies) {
-                if (!place(copy, servers, placed, new HashSet<>())) {
-                    return false;
-                }
-            }
-            return distinct == 0 || groups >= copies.size();
-        }
-
-        /** Finds a chunkserver for a copy, and moves other copies if necessary (bipartite matching). */
-        private static boolean place(
-                IntPredicate copy,
-                List<Chunkserver> servers,
-                Map<Chunkserver, IntPredicate> placed,
-                Set<Chunkserver> tried) {
-            for (Chunkserver server : servers) {
-                if (copy.test(server.labels()) && tried.add(server)) {
-                    IntPredicate other = placed.get(server);
-                    if (other == null || place(other, servers, placed, tried)) {
-                        placed.put(server, copy);
-                        return true;
-                    }
-                }
-            }
-            return false;
-        }
-    }
-
-    /** Returns the number of endangered chunks beyond those of the classes whose chunks start with a single copy. */
-    public long unexpectedlyEndangered() {
-        return Math.max(
-                0,
-                endangeredChunks
-                        - classes.stream()
-                                .mapToLong(StorageClass::awaitingSecondCopy)
-                                .sum());
+    /** How firmly mfsmaster follows a rule's labels (mfsscadmin(1), option -m). */
+    public enum Mode {
+        /** It ignores them if the matching chunkservers are full or overloaded. */
+        LOOSE,
+        /** It ignores them if the matching chunkservers are full. */
+        DEFAULT,
+        /** It never ignores them. */
+        STRICT
     }
 
     /**
-     * Returns the names of the classes that permit all copies of a chunk on one host, if CHUNKS_UNIQUE_MODE is not set.
-     * Only the classes with chunks count. In a file system without chunks, those of its directories do.
+     * Where the pieces of a chunk belong. A piece is a full copy, or a part of an erasure-coded chunk.
      *
-     * @param host the connected chunkservers of that host
-     * @param all all connected chunkservers
+     * @param pieces for each piece, a test of a chunkserver's labels
+     * @param needed the number of pieces from which the chunk can be read: 1, or the number of data parts
+     * @param hasLabels whether any of these tests is other than {@code *}
+     * @param distinct the labels in which the chunkservers must differ, or {@link #ADDRESS}, or {@link #RACK}
+     * @param overloaded whether the rule can now be fulfilled only with overloaded chunkservers
      */
-    public List<String> fittingOnHost(List<Chunkserver> host, List<Chunkserver> all) {
-        boolean isEmpty =
-                classes.stream().flatMap(each -> each.states().stream()).allMatch(rule -> rule.chunks() == 0);
-        return classes.stream()
-                .filter(each -> each.states().stream()
-                        .anyMatch(
-                                rule -> (isEmpty ? each.assigned() : rule.chunks() > 0) && rule.fitsOnHost(host, all)))
-                .map(StorageClass::name)
-                .toList();
+    public record Rule(
+            List<IntPredicate> pieces, int needed, boolean hasLabels, int distinct, Mode mode, boolean overloaded) {
+        /** The bit for {@code /[IP]} (MFSCommunication.h, UNIQ_MASK_IP). */
+        public static final int ADDRESS = 1 << 26;
+
+        /** The bit for {@code /[RACK]}. */
+        public static final int RACK = 1 << 27;
+
+        /** Returns the lowest number of pieces whose loss makes the chunk unreadable. */
+        public int goal() {
+            return pieces.size() - needed + 1;
+        }
+
+        /** Returns whether the pieces are erasure-coded parts. */
+        public boolean isEncoded() {
+            return needed > 1;
+        }
     }
 }

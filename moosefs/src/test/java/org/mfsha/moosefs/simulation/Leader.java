@@ -10,9 +10,12 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.mfsha.moosefs.placement.PlacementSettings;
+import org.mfsha.moosefs.placement.Site;
 import org.mfsha.moosefs.recovery.AbsentMounts;
 import org.mfsha.moosefs.recovery.PreviousMaster;
 import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
@@ -192,8 +195,7 @@ final class Leader {
                                 false,
                                 Disks.REGULAR))
                         .toList(),
-                Collections.nCopies(master.chunks.placeholders, placeholder),
-                false);
+                Collections.nCopies(master.chunks.placeholders, placeholder));
     }
 
     /** Polls as {@code ChunkMonitor} does. */
@@ -205,9 +207,15 @@ final class Leader {
     }
 
     private void updatePlaceholders() {
+        var site = new Site(
+                version(),
+                chunkservers(),
+                master.chunks.progress(),
+                Optional.empty(),
+                PlacementSettings.DEFAULT,
+                address -> address);
         master.chunks.placeholders = placeholders
-                .decide(new PlaceholderPolicy.Sample(
-                        version(), chunkservers(), master.chunks.progress(), progress.finished(), false))
+                .decide(new PlaceholderPolicy.Sample(site, progress.finished()))
                 .count();
     }
 

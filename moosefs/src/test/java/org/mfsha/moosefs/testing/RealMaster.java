@@ -28,6 +28,7 @@ public final class RealMaster implements AutoCloseable {
     private final List<Path> mounts = new ArrayList<>();
     private Process process;
     private String settings = "";
+    private String exports = "* / rw,alldirs,maproot=0:0\n* . rw\n";
 
     private RealMaster(Path home, Path data, String host) {
         this.home = home;
@@ -40,6 +41,19 @@ public final class RealMaster implements AutoCloseable {
         Path data = Files.createDirectories(home.resolve("data"));
         Files.writeString(data.resolve("metadata.mfs"), "MFSM NEW");
         return startOn(home, data);
+    }
+
+    /** Like {@link #startFresh(Path)}, with further lines in mfsmaster.cfg, and with other exports. */
+    public static RealMaster startFresh(Path home, String settings, String exports)
+            throws IOException, InterruptedException {
+        assumeTrue(Files.isExecutable(BINARY), "mfsmaster is not installed");
+        Path data = Files.createDirectories(home.resolve("data"));
+        Files.writeString(data.resolve("metadata.mfs"), "MFSM NEW");
+        var master = new RealMaster(home, data, randomLoopbackAddress());
+        master.settings = settings;
+        master.exports = exports;
+        master.start();
+        return master;
     }
 
     /** Starts an mfsmaster that restores the metadata in {@code data}. */
@@ -74,7 +88,7 @@ public final class RealMaster implements AutoCloseable {
     }
 
     private void start(String options) throws IOException, InterruptedException {
-        Files.writeString(home.resolve("exports.cfg"), "* / rw,alldirs,maproot=0:0\n* . rw\n");
+        Files.writeString(home.resolve("exports.cfg"), exports);
         Files.writeString(home.resolve("mfsmaster.cfg"), config() + settings);
         process = new ProcessBuilder(
                         BINARY.toString(),

@@ -57,7 +57,7 @@ class MasterProbeTest {
                 MasterProbe probe = MasterProbe.connect(fake.address(), LONG_TIMEOUT)) {
             ChunkserverList decoded = probe.chunkservers();
             assertThat(decoded.servers().getFirst().disks()).isEqualTo(expected);
-            assertThat(decoded.hasLabels()).isEqualTo(markedChunks != 0);
+            assertThat(decoded.servers().getFirst().labels()).isEqualTo(markedChunks);
         }
     }
 

@@ -201,7 +201,7 @@ class RealMasterWireIT {
             });
             assertThat(probe.storageClasses().orElseThrow().classes())
                     .filteredOn(StorageClasses.StorageClass::assigned)
-                    .extracting(StorageClasses.StorageClass::createdCopies)
+                    .extracting(each -> each.create().goal())
                     .containsExactly(2);
         }
     }

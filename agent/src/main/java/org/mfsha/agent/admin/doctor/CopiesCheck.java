@@ -2,9 +2,9 @@ package org.mfsha.agent.admin.doctor;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.mfsha.agent.status.ChunkCounts;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
+import org.mfsha.moosefs.placement.HostLoss;
 import org.mfsha.moosefs.wire.ChunkProgress;
 
 /**
@@ -34,7 +34,7 @@ record CopiesCheck(long byGoal, long belowGoal) implements Check {
         if (byGoal > 0) {
             findings.add(ProblemId.SINGLE_COPY.problem(
                     Problem.CLUSTER,
-                    ChunkCounts.phrase(byGoal, "has", "have") + " a goal of one copy",
+                    HostLoss.phrase(byGoal, "has", "have") + " a goal of one copy",
                     IMPACT,
                     "find the files with `mfsgetsclass -r DIRECTORY`, and use mfssetsclass to give them a storage"
                             + " class with two copies"));
@@ -42,7 +42,7 @@ record CopiesCheck(long byGoal, long belowGoal) implements Check {
         if (belowGoal > 0) {
             findings.add(ProblemId.SINGLE_COPY.problem(
                     Problem.CLUSTER,
-                    ChunkCounts.phrase(belowGoal, "has", "have") + " one copy, but a higher goal",
+                    HostLoss.phrase(belowGoal, "has", "have") + " one copy, but a higher goal",
                     IMPACT,
                     "check that at least two chunkservers are connected and have free space, and wait until MooseFS"
                             + " has made the copies"));

@@ -39,7 +39,6 @@ import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;
-import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
@@ -276,8 +275,7 @@ final class LeaderProbe {
     /** A failure does not make the leader unreachable, because mfsmaster has just replied. */
     private void listChunkservers(MasterProbe master) {
         try {
-            ChunkserverList list = chunkservers.update(master);
-            chunkservers.recordCounts(list, master.chunkProgress());
+            var _ = chunkservers.update(master);
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "could not list the chunkservers: {0}", e.getMessage());
         }

@@ -20,13 +20,11 @@ import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.placement.Site;
 import org.mfsha.moosefs.recovery.placeholders.PlaceholderPolicy;
-import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.MasterProbe;
-import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.ProtocolException;
-import org.mfsha.moosefs.wire.StorageClasses;
 
 /**
  * Polls mfsmaster for its chunkservers and its counts of copies, from the takeover until this node stops serving.
@@ -40,14 +38,12 @@ final class ChunkMonitor implements LeaderTask {
     private static final Logger LOG = System.getLogger(ChunkMonitor.class.getName());
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** For this long, the storage classes are not requested again, unless chunks are endangered. */
-    private static final long MAX_CLASSES_AGE_NANOS = Duration.ofSeconds(10).toNanos();
-
     private final MasterEndpoint endpoint;
     private final KnownChunkservers known;
     private final Placeholders placeholders;
     private final UnverifiedChunks unverified;
     private final MovingChunkservers moving;
+    private final SiteReader sites;
 
     @GuardedBy("this")
     private boolean registered;
@@ -55,14 +51,7 @@ final class ChunkMonitor implements LeaderTask {
     @GuardedBy("this")
     private final ChunkJobStarter jobs;
 
-    @GuardedBy("this")
     private final ChunkHealth health;
-
-    @GuardedBy("this")
-    private Optional<StorageClasses> classes = Optional.empty();
-
-    @GuardedBy("this")
-    private long classesReadAt;
 
     /** Whether a poll has ever left all required placeholders registered. */
     private volatile boolean admitsClients;
@@ -82,6 +71,7 @@ final class ChunkMonitor implements LeaderTask {
             Placeholders placeholders,
             UnverifiedChunks unverified,
             MovingChunkservers moving,
+            SiteReader sites,
             ChunkHealth health,
             RetryUntilDone.Attempt enableJobs) {
         this.endpoint = endpoint;
@@ -89,6 +79,7 @@ final class ChunkMonitor implements LeaderTask {
         this.placeholders = placeholders;
         this.unverified = unverified;
         this.moving = moving;
+        this.sites = sites;
         this.health = health;
         this.jobs = new ChunkJobStarter(enableJobs);
     }
@@ -158,11 +149,10 @@ final class ChunkMonitor implements LeaderTask {
 
     @GuardedBy("this")
     private void examine(MasterProbe master, List<Problem> found) throws IOException {
-        MooseVersion version = master.version();
         // During the registration, a disconnected chunkserver is not known to be absent.
         ChunkserverList list = registered ? known.update(master) : master.chunkservers();
-        ChunkProgress chunks = master.chunkProgress();
-        var sample = new PlaceholderPolicy.Sample(version, list, chunks, registered, known.keepsCopiesApart());
+        Site site = sites.read(master, list, registered);
+        var sample = new PlaceholderPolicy.Sample(site, registered);
         try {
             placeholders.update(master, sample).map(ChunkMonitor::interference).ifPresent(found::add);
         } catch (IOException e) {
@@ -174,41 +164,20 @@ final class ChunkMonitor implements LeaderTask {
         }
         moving.problem(list, BootClock.nanos()).ifPresent(found::add);
         if (registered) {
-            known.recordCounts(list, chunks);
-            var state = new ChunkHealth.Sample(
-                    list,
-                    chunks,
-                    readClasses(master, list, chunks),
-                    known.chunksOnAbsentServers(list, chunks),
-                    known.hasCountedLostChunks(),
-                    known.keepsCopiesApart());
             ChunkHealth.Report latest =
-                    health.update(state, BootClock.nanos(), Instant.now().truncatedTo(ChronoUnit.SECONDS));
+                    health.update(site, BootClock.nanos(), Instant.now().truncatedTo(ChronoUnit.SECONDS));
             report = Optional.of(latest);
             found.addAll(latest.problems());
             if (moving.explainsAbsences(list, BootClock.nanos())) {
                 found.removeIf(problem -> problem.id() == ProblemId.CHUNKSERVERS_DISCONNECTED);
             }
-            unverified.problem(chunks.missingChunks()).ifPresent(found::add);
+            unverified.problem(site.chunks().missingChunks()).ifPresent(explained -> {
+                if (list.unusable().isEmpty()) {
+                    found.removeIf(problem -> problem.id() == ProblemId.CHUNKS_MISSING);
+                }
+                found.add(explained);
+            });
         }
-    }
-
-    @GuardedBy("this")
-    private Optional<StorageClasses> readClasses(MasterProbe master, ChunkserverList list, ChunkProgress chunks) {
-        long now = BootClock.nanos();
-        if (!ChunkHealth.needsClasses(list, chunks, known.keepsCopiesApart())) {
-            classes = Optional.empty();
-        } else if (classes.isEmpty() || chunks.endangeredChunks() > 0 || now - classesReadAt > MAX_CLASSES_AGE_NANOS) {
-            classesReadAt = now;
-            try {
-                classes = master.storageClasses();
-            } catch (IOException e) {
-                // This must not delay the chunk jobs. Without the classes, the report assumes the worst.
-                LOG.log(Level.DEBUG, () -> "could not ask mfsmaster for its storage classes: " + e.getMessage());
-                classes = Optional.empty();
-            }
-        }
-        return classes;
     }
 
     private static Problem interference(PlaceholderPolicy.Interference kind) {

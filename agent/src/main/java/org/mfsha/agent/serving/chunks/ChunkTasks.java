@@ -39,6 +39,7 @@ import org.mfsha.moosefs.wire.MasterProbe;
 public final class ChunkTasks implements Recovery.ChunkJobs {
     private final Placeholders placeholders;
     private final ChunkMonitor monitor;
+    private final CensusTask census;
     private final DeletionVerifier verifier;
     private final UnverifiedChunks unverified;
     private final MovingChunkservers moving;
@@ -49,6 +50,7 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
     private ChunkTasks(
             Placeholders placeholders,
             ChunkMonitor monitor,
+            CensusTask census,
             DeletionVerifier verifier,
             UnverifiedChunks unverified,
             MovingChunkservers moving,
@@ -57,6 +59,7 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
             StepDown stepDown) {
         this.placeholders = placeholders;
         this.monitor = monitor;
+        this.census = census;
         this.verifier = verifier;
         this.unverified = unverified;
         this.moving = moving;
@@ -91,13 +94,15 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
         var placeholders = new Placeholders(chunkserverPort, launcher::authCode, ChunkMonitor.REQUEST_TIMEOUT);
         var moving = new MovingChunkservers(
                 settings.virtualIpAddresses(), settings.cluster().self().name(), hostNames::of);
+        var health = new ChunkHealth(hostNames::of);
         var monitor = new ChunkMonitor(
                 endpoint,
                 context.chunkservers(),
                 placeholders,
                 unverified,
                 moving,
-                new ChunkHealth(hostNames::of),
+                new SiteReader(launcher.configStore(), hostNames::of),
+                health,
                 () -> {
                     launcher.allowReplication(promoted.replica().directory());
                     promoted.master().reload();
@@ -109,6 +114,7 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
         return new ChunkTasks(
                 placeholders,
                 monitor,
+                new CensusTask(health, endpoint, promoted.master().interposer(), launcher.configStore(), hostNames::of),
                 verifier,
                 unverified,
                 moving,
@@ -155,6 +161,7 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
                 new Entry("deferred-messages", Kind.OPTIONAL, deferrals),
                 new Entry("poll-deletions", Kind.OPTIONAL, verifier),
                 new Entry("chunk-monitor", Kind.VIRTUAL, monitor),
+                new Entry("chunk-census", Kind.BACKGROUND, census),
                 new Entry("unverified-chunks", Kind.VIRTUAL, unverified),
                 new Entry("chunk-protections", Kind.VIRTUAL, ProtectionWatch.of(this::failure, stepDown)));
     }

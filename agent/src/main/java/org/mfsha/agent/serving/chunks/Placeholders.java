@@ -82,14 +82,15 @@ final class Placeholders implements AutoCloseable {
         PlaceholderPolicy.Decision decision = policy.decide(sample);
         int before = connected.size();
         try {
-            resize(decision.count(), sample.master());
+            resize(decision.count(), sample.site().master());
             return decision.interference();
         } finally {
             if (connected.size() != before) {
                 LOG.log(Level.INFO, "mfsmaster now has {0} placeholder chunkservers", connected.size());
             }
             // Also after a failure, because mfsmaster would wait for a placeholder that is listed but absent.
-            removeDisconnected(master, connected.size() == before ? sample.list() : master.chunkservers());
+            removeDisconnected(
+                    master, connected.size() == before ? sample.site().list() : master.chunkservers());
         }
     }
 

@@ -3,6 +3,7 @@
  *
  * <p>{@link org.mfsha.agent.serving.chunks.ChunkMonitor} polls mfsmaster, keeps the
  * {@link org.mfsha.agent.serving.chunks.Placeholders} for absent chunkservers, and starts the chunk jobs.
+ * {@link org.mfsha.agent.serving.chunks.CensusTask} locates the chunks if a host has several chunkservers.
  * {@link org.mfsha.agent.serving.chunks.DeferralLoop} and {@link org.mfsha.agent.serving.chunks.DeletionVerifier}
  * handle the deletions of chunks. {@link org.mfsha.agent.serving.chunks.RevertedChunkReporter} finds the files whose
  * outdated copies mfsmaster has declared current.

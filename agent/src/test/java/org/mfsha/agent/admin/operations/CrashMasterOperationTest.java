@@ -72,7 +72,7 @@ final class CrashMasterOperationTest {
     void waitsForEndangeredChunks() throws Exception {
         var chunks = Map.of("total", 9, "missing", 0, "endangered", 1, "singleCopy", 0);
 
-        assertDeferred(healthyWith("fileSystem", Map.of("chunks", chunks)), "1 chunk is endangered");
+        assertDeferred(healthyWith("fileSystem", Map.of("chunks", chunks)), "1 chunk has only one of its copies");
     }
 
     @Test

@@ -17,6 +17,7 @@ final class TestChunkservers {
                 connected,
                 false,
                 connected ? Disks.REGULAR : Disks.NONE,
-                1 << (host - 1));
+                1 << (host - 1),
+                false);
     }
 }

@@ -3,11 +3,12 @@ package org.mfsha.moosefs.recovery.placeholders;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.mfsha.moosefs.placement.PlacementRules;
+import org.mfsha.moosefs.placement.Site;
 import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.ChunkserverList.Disks;
-import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.PlaceholderChunkserver;
 
 /**
@@ -32,23 +33,20 @@ public final class PlaceholderPolicy {
     /** Whether all chunkservers have been connected without a break since every chunk last had all its copies. */
     private boolean repaired;
 
-    /** Remembered, because mfsmaster does not list the labels of an absent chunkserver. */
-    private boolean hasSeenLabels;
-
     /**
      * The state of the site at one moment.
      *
-     * @param master the version of mfsmaster
-     * @param chunks must have been read after the list, so that the counts cover every chunkserver in it
      * @param registrationEnded whether the wait for the real chunkservers after the takeover has ended
-     * @param uniqueMode whether CHUNKS_UNIQUE_MODE is set in mfsmaster.cfg
      */
-    public record Sample(
-            MooseVersion master,
-            ChunkserverList list,
-            ChunkProgress chunks,
-            boolean registrationEnded,
-            boolean uniqueMode) {}
+    public record Sample(Site site, boolean registrationEnded) {
+        private ChunkserverList list() {
+            return site.list();
+        }
+
+        private ChunkProgress chunks() {
+            return site.chunks();
+        }
+    }
 
     /** A way in which placeholders keep mfsmaster from its work. */
     public enum Interference {
@@ -58,7 +56,7 @@ public final class PlaceholderPolicy {
          */
         MARKED_DISK,
         /**
-         * With labels or CHUNKS_UNIQUE_MODE, a write to a chunk whose goal cannot be reached leaves it in the most
+         * With labels or a separation, a write to a chunk whose goal cannot be reached leaves it in the most
          * urgent repair queue, unless mfsmaster lowers that goal. Other repairs then get no turn, and a request that
          * waits for the chunk's lock is not woken (chunks.c, canbefixed in chunk_do_jobs, and chunk_unlock; 4.57.5).
          */
@@ -76,8 +74,7 @@ public final class PlaceholderPolicy {
     /** Evaluates a sample. Call this when mfsmaster starts to listen, and then about once a second. */
     public Decision decide(Sample sample) {
         repaired = isRepaired(sample.list(), sample.chunks());
-        hasSeenLabels |= sample.list().hasLabels();
-        if (sample.master().major() < 4 || (sample.registrationEnded() && mayWithdraw(sample))) {
+        if (sample.site().master().major() < 4 || (sample.registrationEnded() && mayWithdraw(sample))) {
             return new Decision(0, Optional.empty());
         }
         int count = count(sample);
@@ -124,7 +121,7 @@ public final class PlaceholderPolicy {
                 || (hasUnreachableGoal(sample) && isHarmlessAbsence(sample));
     }
 
-    private Optional<Interference> interference(Sample sample) {
+    private static Optional<Interference> interference(Sample sample) {
         if (hasUnreachableGoal(sample)) {
             return Optional.of(Interference.UNREACHABLE_GOAL);
         }
@@ -133,12 +130,8 @@ public final class PlaceholderPolicy {
                 : Optional.empty();
     }
 
-    private boolean hasUnreachableGoal(Sample sample) {
-        long usable = sample.list().servers().stream()
-                .filter(server -> server.disks().hasRegular())
-                .count();
-        return (hasSeenLabels || sample.uniqueMode())
-                && usable < sample.chunks().highestGoal();
+    private static boolean hasUnreachableGoal(Sample sample) {
+        return new PlacementRules(sample.site()).hasUnreachableMatchedGoal();
     }
 
     /** Returns whether chunkservers are absent, but every chunk has a current copy on the others. */
@@ -160,11 +153,7 @@ public final class PlaceholderPolicy {
      * @param counts selects the chunkservers to consider
      */
     private static boolean isLarge(Sample sample, Predicate<Chunkserver> counts) {
-        long hosts = sample.list().servers().stream()
-                .filter(counts)
-                .map(Chunkserver::address)
-                .distinct()
-                .count();
+        int hosts = sample.site().hosts(counts).size();
         return hosts > Math.max(SMALL_SITE_HOSTS, sample.chunks().highestGoal());
     }
 }

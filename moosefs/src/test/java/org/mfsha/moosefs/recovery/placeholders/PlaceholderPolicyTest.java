@@ -9,12 +9,17 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.moosefs.placement.PlacementSettings;
+import org.mfsha.moosefs.placement.Site;
 import org.mfsha.moosefs.recovery.placeholders.PlaceholderPolicy.Interference;
+import org.mfsha.moosefs.testing.Classes;
 import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.ChunkserverList.Disks;
 import org.mfsha.moosefs.wire.MooseVersion;
+import org.mfsha.moosefs.wire.StorageClasses;
 
 /**
  * A site is written as its hosts, separated by spaces, with one character for each chunkserver: {@code +} has regular
@@ -31,7 +36,7 @@ final class PlaceholderPolicyTest {
     private boolean registered = true;
     private boolean registering;
     private boolean disconnecting;
-    private boolean labels;
+    private String copies = "*";
     private boolean uniqueMode;
     private int placeholders;
     private Optional<Interference> interference = Optional.empty();
@@ -54,10 +59,13 @@ final class PlaceholderPolicyTest {
             servers.add(new Chunkserver("10.0.0." + host, 9422 + servers.size(), master, state != '-', false, disks));
         }
         var placeholder = new Chunkserver("0.0.0.1", 0, master, true, false, Disks.REGULAR);
-        var list = new ChunkserverList(servers, Collections.nCopies(placeholders, placeholder), labels);
+        var list = new ChunkserverList(servers, Collections.nCopies(placeholders, placeholder));
         var chunks = new ChunkProgress(
                 0, 0, 0, missing, registering, disconnecting, missing > 0 ? goal : 0, goal, fewestCopies, 0, 0);
-        var decision = policy.decide(new PlaceholderPolicy.Sample(master, list, chunks, registered, uniqueMode));
+        var classes = new StorageClasses(List.of(Classes.of("c", goal + copies, goal + copies)), 0);
+        var settings = PlacementSettings.parse("CHUNKS_UNIQUE_MODE = " + (uniqueMode ? 1 : 0), "");
+        var sample = new Site(master, list, chunks, Optional.of(classes), settings, address -> address);
+        var decision = policy.decide(new PlaceholderPolicy.Sample(sample, registered));
         placeholders = decision.count();
         interference = decision.interference();
         return placeholders;
@@ -190,12 +198,12 @@ final class PlaceholderPolicyTest {
         assertThat(decide("+ r")).isZero();
     }
 
-    @Test
-    void siteWithLabelsHasNoPlaceholdersDuringAnAbsenceForWhichNoChunkWaits() {
-        labels = true;
+    @ParameterizedTest
+    @ValueSource(strings = {"A", "*/[IP]", "*/[RACK]", "*/AB"})
+    void classWithLabelsOrSeparationHasNoPlaceholdersDuringAnAbsenceForWhichNoChunkWaits(String rule) {
+        copies = rule;
         assertThat(decide("+ +")).isEqualTo(2);
 
-        labels = false; // Only the absent chunkserver has one.
         disconnecting = true;
         assertThat(decide("+ -")).isEqualTo(2);
         assertThat(interference).isEmpty();
@@ -222,7 +230,7 @@ final class PlaceholderPolicyTest {
 
     @Test
     void goalAboveTheSizeOfASiteWithLabelsInterferesOnlyUntilTheRepairHasEnded() {
-        labels = true;
+        copies = "A";
         goal = 3;
         fewestCopies = 1;
         assertThat(decide("+ +")).isEqualTo(3);
@@ -234,7 +242,7 @@ final class PlaceholderPolicyTest {
 
     @Test
     void absenceThatLeavesEnoughChunkserversChangesNothingDespiteLabels() {
-        labels = true;
+        copies = "A";
 
         assertThat(decide("+ + -")).isEqualTo(2);
         assertThat(interference).isEmpty();

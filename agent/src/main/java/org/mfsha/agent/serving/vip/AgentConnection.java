@@ -1,4 +1,4 @@
-package org.mfsha.agent.serving;
+package org.mfsha.agent.serving.vip;
 
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -10,14 +10,15 @@ import org.mfsha.linux.net.StreamSocket;
 import org.mfsha.moosefs.wire.PacketChannel;
 
 /** Adapts the socket of {@link Interposer#connectAs} to blocking calls with timeouts. Not thread-safe. */
-final class AgentConnection implements PacketChannel.Connection {
+public final class AgentConnection implements PacketChannel.Connection {
     private static final int BUFFER_BYTES = 64 * 1024;
 
     private final StreamSocket socket;
     private final Duration writeTimeout;
     private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
 
-    AgentConnection(StreamSocket socket, Duration writeTimeout) {
+    /** Takes over the socket, and closes it with this connection. */
+    public AgentConnection(StreamSocket socket, Duration writeTimeout) {
         this.socket = socket;
         this.writeTimeout = writeTimeout;
     }
