@@ -100,6 +100,11 @@ public final class Ledger {
         return lost.contains(path);
     }
 
+    /** Returns whether the loss of a path has been recorded, and the path has not been created again since. */
+    synchronized boolean isKnownToBeLost(String path) {
+        return lost.contains(path);
+    }
+
     /**
      * Records that a path is missing because of another loss. It does not count as a separate loss, and accessing it
      * does not count as an error.

@@ -74,7 +74,9 @@ final class OperationRunner {
     private boolean classifyError(FileOperation operation, long start, IOException problem) {
         boolean waited = clock.getAsLong() - start >= MIN_RETRY_NANOS;
         try {
-            if (waited && hasTakenEffect(operation)) {
+            // An earlier loss would look like the effect of a removal.
+            boolean wasMissing = isNotFound(problem) && ledger.isKnownToBeLost(operation.path());
+            if (waited && !wasMissing && hasTakenEffect(operation)) {
                 return recordOutcome(operation, start, Completion.Outcome.REPEATED, problem.toString());
             }
             if (isNotFound(problem) && isLost(operation)) {

@@ -102,6 +102,21 @@ class LedgerTest {
     }
 
     @Test
+    void slowUnlinkOfFileWhoseLossWasReportedIsNoRetry() throws Exception {
+        create("d/f");
+        Files.delete(mount.resolve("d/f"));
+        assertThat(verify()).singleElement().asString().contains("CREATE d/f");
+
+        runner.run(FileOperation.on(Kind.UNLINK, "d/f"), () -> {
+            simulateTakeoverDelay();
+            throw new NoSuchFileException("d/f");
+        });
+
+        assertThat(stats().repeated()).isZero();
+        assertThat(stats().errors()).isEmpty();
+    }
+
+    @Test
     void reportsLostCreateIfRenameSourceIsMissing() throws Exception {
         create("d/f");
         Files.delete(mount.resolve("d/f"));
