@@ -134,14 +134,11 @@ final class HostLossIT {
             assertThat(site.judge()).noneMatch(answer -> answer.answer() == Answer.YES);
             assertThat(site.mostUnreadable()).isPositive();
 
-            site.rewrite();
-            // The answer is unknown while the surplus copies exist. MooseFS 3 deletes them only after minutes.
-            Answer expected = site.isVersion4() ? Answer.YES : Answer.UNKNOWN;
-            int rounds = 0;
-            do {
+            for (int round = 0; round < 300 && site.judge().getLast().answer() != Answer.YES; round++) {
+                site.rewrite(); // MooseFS 4 finds a better placement only when the class has existed for a second.
                 site.settle();
-            } while (site.judge().getLast().answer() != expected && ++rounds < 100);
-            assertThat(site.judge().getLast().answer()).isEqualTo(expected);
+            }
+            assertThat(site.judge().getLast().obstacles()).isEmpty();
             assertThat(site.mostUnreadable()).isZero();
             try (MasterProbe probe = MasterProbe.connect(site.master().clients(), Duration.ofSeconds(30))) {
                 assertThat(probe.sessions().sessions())
