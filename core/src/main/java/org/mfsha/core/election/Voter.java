@@ -76,7 +76,9 @@ final class Voter extends Role {
      */
     private void yieldTo(NodeId from, long epoch) {
         state.campaign = state.campaign.filter(campaign -> campaign.epoch() > epoch);
-        if (context.members.isMember(from)) {
+        // A leader does not prolong its wait. It may be the only node that can serve, and the other may never give up.
+        boolean isWaitingLeader = state.leadership.isPresent() && now < state.backoff.backoffUntil();
+        if (context.members.isMember(from) && !isWaitingLeader) {
             state.backoff = state.backoff.backoffUntil(now + electionTimeout());
         }
     }
