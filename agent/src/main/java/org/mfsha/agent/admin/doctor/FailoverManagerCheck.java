@@ -58,7 +58,7 @@ public record FailoverManagerCheck(List<Owner> owners) implements Check {
                     .filter(Files::notExists)
                     .forEach(file -> owners.add(
                             new Owner("keepalived", address, "it still runs, although " + file + " is gone")));
-            for (LocalProcess ucarp : LocalProcess.named(root.resolve("proc"), "ucarp")) {
+            for (LocalProcess ucarp : running(root, "ucarp")) {
                 if (ucarp.option("-[BMnPz]*a|--addr").equals(Optional.of(address.getHostAddress()))) {
                     owners.add(new Owner("ucarp", address, "the command line of " + ucarp));
                 }
@@ -67,11 +67,18 @@ public record FailoverManagerCheck(List<Owner> owners) implements Check {
         return new FailoverManagerCheck(owners);
     }
 
+    /** Ignores the processes of other users than root, who could otherwise prevent the setup. */
+    private static List<LocalProcess> running(Path root, String program) throws IOException {
+        return LocalProcess.named(root.resolve("proc"), program).stream()
+                .filter(process -> process.uid() == 0)
+                .toList();
+    }
+
     /** Returns the configuration files of the running instances, as keepalived(8) chooses them. */
     private static List<Path> keepalivedFiles(Path root) throws IOException {
         Path local = Path.of("usr/local/etc/keepalived/keepalived.conf");
         String usual = Files.exists(root.resolve(local)) ? "/" + local : "/etc/keepalived/keepalived.conf";
-        return LocalProcess.named(root.resolve("proc"), "keepalived").stream()
+        return running(root, "keepalived").stream()
                 .map(process -> {
                     String file = process.option("-[nlDdPCVIR]*f|--use-file").orElse(usual);
                     return file.startsWith("/")

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.mfsha.moosefs.files.BoundedInput;
 
@@ -14,9 +15,12 @@ import org.mfsha.moosefs.files.BoundedInput;
  * A running program that uses the network of this host, and so not that of a container.
  *
  * @param directory its directory in {@code /proc}
+ * @param uid its real user ID. Any local user can give a process any name and arguments
  * @param arguments its command line, which may contain a password
  */
-public record LocalProcess(Path directory, List<String> arguments) {
+public record LocalProcess(Path directory, long uid, List<String> arguments) {
+    private static final Pattern UID = Pattern.compile("(?m)^Uid:\\s+([0-9]+)");
+
     /** Copies the list. */
     public LocalProcess {
         arguments = List.copyOf(arguments);
@@ -36,6 +40,7 @@ public record LocalProcess(Path directory, List<String> arguments) {
                         && Files.readSymbolicLink(directory.resolve("ns/net")).equals(network)) {
                     found.add(new LocalProcess(
                             directory,
+                            uidOf(directory),
                             List.of(read(directory.resolve("cmdline")).split("\0", 0))));
                 }
             } catch (IOException _) {
@@ -43,6 +48,14 @@ public record LocalProcess(Path directory, List<String> arguments) {
             }
         }
         return found;
+    }
+
+    private static long uidOf(Path directory) throws IOException {
+        Matcher uid = UID.matcher(read(directory.resolve("status")));
+        if (!uid.find()) {
+            throw new IOException(directory + " shows no user");
+        }
+        return Long.parseLong(uid.group(1));
     }
 
     private static String read(Path file) throws IOException {

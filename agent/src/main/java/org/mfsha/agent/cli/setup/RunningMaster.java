@@ -17,6 +17,7 @@ import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.files.BoundedInput;
 
 /**
@@ -26,11 +27,14 @@ import org.mfsha.moosefs.files.BoundedInput;
  * @param cfg its mfsmaster.cfg
  * @param dataPath its working directory, in which it holds its lock
  * @param builtInDirectory where the program looks for a configuration file that it has not been given
+ * @param isTrusted whether root owns its program, and it runs as root or as {@code mfs}. Any local user can start a
+ *     process of this name, and the agent would run that program as root
  */
-record RunningMaster(Path program, Path cfg, Path dataPath, Path builtInDirectory) {
+record RunningMaster(Path program, Path cfg, Path dataPath, Path builtInDirectory, boolean isTrusted) {
     private static final String MASTER_PROGRAM = "MASTER_PROGRAM";
     private static final String MASTER_CFG = "MASTER_CFG";
     private static final String MASTER_DATA_PATH = "MASTER_DATA_PATH";
+    private static final String USUAL_USER = "mfs";
     private static final Path USUAL_PROGRAM = Path.of("/usr/sbin/mfsmaster");
     static final Path USUAL_CFG = NewNode.masterCfg(Map.of());
     static final Path USUAL_DATA_PATH = Path.of("/var/lib/mfs");
@@ -67,7 +71,14 @@ record RunningMaster(Path program, Path cfg, Path dataPath, Path builtInDirector
         String program =
                 Files.readSymbolicLink(executable).toString().replaceFirst("(\\.dpkg-\\w+)? \\(deleted\\)$", "");
         Path cfg = process.option("-[vfuniax]*c").map(Path::of).orElse(builtInPath(directory, "mfsmaster.cfg"));
-        return new RunningMaster(Path.of(program), cfg, dataPath, directory);
+        return new RunningMaster(Path.of(program), cfg, dataPath, directory, isTrusted(process, executable));
+    }
+
+    private static boolean isTrusted(LocalProcess process, Path executable) throws IOException {
+        String user = MasterUser.of(MasterConfigFile.parse("WORKING_USER = " + process.uid() + "\n"))
+                .user();
+        return (process.uid() == 0 || user.equals(USUAL_USER))
+                && Files.getAttribute(executable, "unix:uid").equals(0);
     }
 
     /** mfsmaster also tries the parent directory, which earlier versions have used. */
@@ -82,16 +93,16 @@ record RunningMaster(Path program, Path cfg, Path dataPath, Path builtInDirector
      *
      * @param file the new configuration file
      * @param given the operator's settings
-     * @throws SetupException if the master or its configuration file is ambiguous
+     * @throws SetupException if the master or its configuration file is ambiguous, or if it is not trusted
      */
     static Optional<RunningMaster> choose(List<RunningMaster> masters, Path file, Map<String, String> given)
             throws SetupException {
         boolean isNamed = given.containsKey(MASTER_CFG) || given.containsKey(MASTER_DATA_PATH);
-        List<RunningMaster> matching =
-                masters.stream().filter(master -> master.matches(given)).toList();
         if (!isNamed && !file.toAbsolutePath().normalize().equals(ConfigReader.DEFAULT_FILE)) {
             return Optional.empty();
         }
+        List<RunningMaster> matching =
+                trusted(masters.stream().filter(master -> master.matches(given)).toList(), given);
         Optional<RunningMaster> usual =
                 matching.stream().filter(master -> master.cfg.equals(USUAL_CFG)).findFirst();
         if (usual.isPresent() || matching.isEmpty()) {
@@ -110,8 +121,23 @@ record RunningMaster(Path program, Path cfg, Path dataPath, Path builtInDirector
             throw new SetupException("the mfsmaster in " + master.dataPath + " was started with the relative path "
                     + master.cfg + ": name that file with --set MASTER_CFG=FILE");
         }
-        return Optional.of(
-                new RunningMaster(master.program, NewNode.masterCfg(given), master.dataPath, master.builtInDirectory));
+        return Optional.of(new RunningMaster(
+                master.program, NewNode.masterCfg(given), master.dataPath, master.builtInDirectory, master.isTrusted));
+    }
+
+    /** Returns the masters whose paths may be used. Those of another one count only if the operator names them all. */
+    private static List<RunningMaster> trusted(List<RunningMaster> masters, Map<String, String> given)
+            throws SetupException {
+        boolean namesAll = given.keySet().containsAll(List.of(MASTER_PROGRAM, MASTER_CFG, MASTER_DATA_PATH));
+        List<RunningMaster> trusted =
+                masters.stream().filter(master -> master.isTrusted || namesAll).toList();
+        // The defaults already describe a master with the usual file.
+        if (trusted.isEmpty() && !masters.isEmpty() && masters.stream().noneMatch(each -> each.cfg.equals(USUAL_CFG))) {
+            throw new SetupException("an mfsmaster runs on this host, but not as root or mfs, or root does not own its"
+                    + " program: stop it, or name its paths with --set MASTER_PROGRAM=FILE --set MASTER_CFG=FILE"
+                    + " --set MASTER_DATA_PATH=DIRECTORY");
+        }
+        return trusted;
     }
 
     private boolean matches(Map<String, String> given) {

@@ -43,6 +43,7 @@ final class FailoverManagerCheckTest {
     private void process(String pid, String network, String command) throws IOException {
         write("proc/" + pid + "/comm", command.split(" ", 2)[0] + "~");
         write("proc/" + pid + "/cmdline", command.replace(' ', '\0') + '\0');
+        write("proc/" + pid + "/status", "Name: x~Uid:\t0\t0\t0\t0~");
         Path namespaces = Files.createDirectory(root.resolve("proc/" + pid + "/ns"));
         Files.createSymbolicLink(namespaces.resolve("net"), Path.of(network));
     }
@@ -123,6 +124,17 @@ final class FailoverManagerCheckTest {
         process("7", "net:[1]", "keepalived --dont-fork");
 
         assertThat(refusal().orElseThrow()).contains(KEEPALIVED + " is gone");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ucarp -a @", "keepalived"})
+    void ignoresProcessOfAnOrdinaryUser(String command) throws IOException {
+        process("7", "net:[1]", command);
+        assertThat(refusal()).isPresent();
+
+        write("proc/7/status", "Uid:\t1000\t0\t0\t0~");
+
+        assertThat(refusal()).isEmpty();
     }
 
     @ParameterizedTest

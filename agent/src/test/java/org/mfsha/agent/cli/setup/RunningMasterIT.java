@@ -22,6 +22,7 @@ final class RunningMasterIT {
                 assertThat(RunningMaster.all())
                         .hasSize(count)
                         .allSatisfy(master -> assertThat(master)
+                                .returns(true, RunningMaster::isTrusted)
                                 .returns(directory, RunningMaster::dataPath)
                                 .returns(directory.resolve("mfsmaster.cfg"), RunningMaster::cfg)
                                 .returns(Path.of("/etc/mfs"), RunningMaster::builtInDirectory)

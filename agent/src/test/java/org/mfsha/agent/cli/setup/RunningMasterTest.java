@@ -24,11 +24,35 @@ final class RunningMasterTest {
                 prefix.resolve("sbin/mfsmaster"),
                 prefix.resolve("etc/mfs/mfsmaster.cfg"),
                 prefix.resolve("var/mfs"),
-                prefix.resolve("etc/mfs"));
+                prefix.resolve("etc/mfs"),
+                true);
     }
 
     private static RunningMaster withCfg(String cfg) {
-        return new RunningMaster(OWN.program(), Path.of(cfg), OWN.dataPath(), OWN.builtInDirectory());
+        return new RunningMaster(OWN.program(), Path.of(cfg), OWN.dataPath(), OWN.builtInDirectory(), true);
+    }
+
+    private static RunningMaster ofOtherUser(Path cfg) {
+        return new RunningMaster(OTHER.program(), cfg, OTHER.dataPath(), OTHER.builtInDirectory(), false);
+    }
+
+    @Test
+    void takesNoPathFromTheProcessOfAnotherUser() throws Exception {
+        RunningMaster imitation = ofOtherUser(Path.of("/etc/mfs/mfsmaster.cfg"));
+
+        assertThat(RunningMaster.choose(List.of(imitation), FILE, Map.of())).isEmpty();
+        assertThat(RunningMaster.choose(List.of(imitation, OWN), FILE, Map.of()))
+                .contains(OWN);
+    }
+
+    @Test
+    void adoptsMasterOfAnotherUserOnlyIfTheOperatorNamesAllItsPaths() throws Exception {
+        RunningMaster master = ofOtherUser(OTHER.cfg());
+        Map<String, String> named = OTHER.addPathsTo(Map.of());
+
+        assertThatThrownBy(() -> RunningMaster.choose(List.of(master), FILE, Map.of()))
+                .hasMessageContaining("--set MASTER_PROGRAM");
+        assertThat(RunningMaster.choose(List.of(master), FILE, named)).contains(master);
     }
 
     @Test
@@ -74,7 +98,7 @@ final class RunningMasterTest {
         Path exports = Files.createFile(builtIn.resolve("mfsexports.cfg"));
         String others = "TOPOLOGY_FILENAME = /a\nMULTILAN_IPMAP_FILENAME = /b\n";
         Path cfg = Files.writeString(directory.resolve("my.cfg"), others);
-        var master = new RunningMaster(OWN.program(), cfg, OWN.dataPath(), builtIn);
+        var master = new RunningMaster(OWN.program(), cfg, OWN.dataPath(), builtIn, true);
 
         assertThatThrownBy(master::requireKnownSettingsFiles).hasMessageContaining("EXPORTS_FILENAME = " + exports);
 
