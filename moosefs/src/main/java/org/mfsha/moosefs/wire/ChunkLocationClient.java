@@ -94,7 +94,7 @@ public final class ChunkLocationClient implements ChunkLocations, AutoCloseable 
         byte[] magic = ReservationClient.REGISTER_MAGIC.getBytes(StandardCharsets.US_ASCII);
         var payload = ByteBuffer.allocate(magic.length + 1 + body.capacity());
         return new Packet(
-                REGISTER, payload.put(magic).put(code).put(body.array()).array());
+                REGISTER, payload.put(magic).put(code).put(body.clear()).array());
     }
 
     @Override
