@@ -7,6 +7,7 @@
  * DATA_PATH/joined              the number after which this node's incarnations start
  * DATA_PATH/peer-sessions       the highest incarnation number of each other node
  * DATA_PATH/last-boot           shows whether the host went down while the agent was running
+ * DATA_PATH/acknowledged        the position before which the cluster may rely on this node's entries
  * DATA_PATH/last-served         when a leader last served, so that the next agent knows the length of the outage
  * DATA_PATH/local-mounts        the sessions of this host's mounts, which are removed after its next boot
  * DATA_PATH/evicted-sessions    the removed sessions, whose mounts are refused if they return

@@ -74,7 +74,7 @@ public final class CommandsPage {
                                 + "this node and only in its current state, so do not copy it to another node or "
                                 + "restore it from a backup or snapshot")
                 .item(
-                        "DATA_PATH/voter-state, in-sync, election-settings, session, peer-sessions, last-boot",
+                        "DATA_PATH/voter-state, in-sync, election-settings, session, peer-sessions, last-boot, acknowledged",
                         "persistent election state, including the promises that this node has made to other nodes")
                 .item(
                         "DATA_PATH/local-mounts",
@@ -107,8 +107,10 @@ public final class CommandsPage {
                         "up to 1,000 takeovers in at most 4 MiB, and the number of the earlier ones")
                 .item(
                         "DATA_PATH/lost",
-                        "the changes lost in each takeover, which only the operator deletes; entries that were never "
-                                + "confirmed are kept for 20 takeovers")
+                        "the changes lost or discarded in each takeover, which only the operator deletes")
+                .item(
+                        "DATA_PATH/acknowledged-losses",
+                        "the losses that `mfsha history --acknowledge` has removed from the problems")
                 .item(
                         "DATA_PATH/moosefs-config, moosefs-config-version, settings-version",
                         "the MooseFS configuration of the cluster, the latest configuration "
