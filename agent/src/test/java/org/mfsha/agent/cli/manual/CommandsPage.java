@@ -74,7 +74,8 @@ public final class CommandsPage {
                                 + "this node and only in its current state, so do not copy it to another node or "
                                 + "restore it from a backup or snapshot")
                 .item(
-                        "DATA_PATH/voter-state, in-sync, election-settings, session, peer-sessions, last-boot, acknowledged",
+                        "DATA_PATH/voter-state, in-sync, election-settings, session, peer-sessions, last-boot, "
+                                + "acknowledged",
                         "persistent election state, including the promises that this node has made to other nodes")
                 .item(
                         "DATA_PATH/local-mounts",
