@@ -184,6 +184,9 @@ static size_t needed_bytes(const uint8_t *header) {
     if (type == CSTOMA_DELETE && bytes == DELETION_RESULT_BYTES) {
         return DELETION_RESULT_BYTES;
     }
+    if (replications_is_result(header)) {
+        return REPLICATION_RESULT_BYTES;
+    }
     if (type == CSTOMA_REGISTER && bytes == REGISTER_BEGIN_BYTES + DIGEST_BYTES) {
         return MAX_REGISTRATION_BYTES;
     }
@@ -208,6 +211,8 @@ void chunkserver_scan_input(struct connection *connection, const uint8_t *bytes,
         }
         if (stored == DELETION_RESULT_BYTES) {
             report_result(connection, server->input);
+        } else if (replications_is_result(server->input)) {
+            replications_on_result(connection, server->input);
         } else if (stored > HEADER_BYTES) {
             scan_registration(connection, server->input, stored);
         }

@@ -57,6 +57,9 @@ bool connection_open(int fd) {
 /* Forgets a connection. Must be called before its descriptor is closed. */
 void connection_close(struct connection *connection) {
     main_loop_unpark(connection);
+    if (connection->role == CHUNKSERVER) {
+        replications_on_close(connection);
+    }
     connection->role = NO_CONNECTION;
 }
 
@@ -73,6 +76,9 @@ static void add_mark(struct connection *connection, int64_t offered, int64_t ver
 
 /* Handles a new message that ends at an offset, and returns the version that must be released before it is sent. */
 static int64_t scan_message(struct connection *connection, const struct iovec *part, int64_t end) {
+    if (connection->role == CHUNKSERVER) {
+        replications_scan_command(connection, part);
+    }
     if (connection->role != CLIENT) {
         return connection->role == AGENT ? 0 : status->end;
     }

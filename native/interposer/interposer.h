@@ -10,6 +10,7 @@
  * client.c        pairs the replies to a client with their requests
  * dependencies.c  determines the entries for which the reply to a query waits
  * early_opens.c   determines whether an open for reading waits for its own entry
+ * replications.c  reports which replications have ended
  * records.c       records the replies to changes of names, for the next leader
  * conversions.c   makes mfsmaster log the conversions of flocks
  * chunkserver.c   defers single messages to a chunkserver, and refuses one whose address would move
@@ -370,6 +371,13 @@ bool chunkserver_has_deferred(const struct connection *connection);
 size_t chunkserver_take_released(struct connection *connection, uint8_t buffer[MAX_OWN_BYTES]);
 uint32_t chunkserver_source(const struct connection *connection);
 void chunkserver_scan_input(struct connection *connection, const uint8_t *bytes, size_t length);
+
+/* replications.c */
+#define REPLICATION_RESULT_BYTES (HEADER_BYTES + 13)
+void replications_scan_command(const struct connection *connection, const struct iovec *part);
+bool replications_is_result(const uint8_t header[HEADER_BYTES]);
+void replications_on_result(const struct connection *connection, const uint8_t message[REPLICATION_RESULT_BYTES]);
+void replications_on_close(const struct connection *connection);
 
 /* admission.c */
 enum admission admission_of(struct connection *connection);

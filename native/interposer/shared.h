@@ -97,6 +97,8 @@ struct status {
     int64_t waited;                    /* the total time for which replies have waited */
     int64_t waits;                     /* the number of those waits */
     int64_t lost_reports;              /* the number of LOAN_APPENDED that could not be sent */
+    int64_t replications;              /* the number of replications that mfsmaster has ordered */
+    int64_t ended_replications;        /* all up to this number have ended */
 };
 
 #define REPLY_RECORD 0x6d667231 /* "mfr1", far from MooseFS's types of messages */

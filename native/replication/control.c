@@ -250,6 +250,14 @@ int control_lend(struct link *link, int64_t lending, int64_t reports_appends) {
     return releases_clients ? wake_master(link) : 0;
 }
 
+int64_t control_replications(const struct link *link) {
+    return LOAD(link->status->replications);
+}
+
+int64_t control_ended_replications(const struct link *link) {
+    return LOAD(link->status->ended_replications);
+}
+
 int control_has_lost_reports(const struct link *link) {
     return LOAD(link->status->lost_reports) != 0;
 }

@@ -84,6 +84,7 @@ static ssize_t limited_writev(int fd, const struct iovec *parts, int count) {
 #include "../interposer/loans.c"
 #include "../interposer/main_loop.c"
 #include "../interposer/records.c"
+#include "../interposer/replications.c"
 #define system_writev limited_writev
 #define send(fd, bytes, length, flags) limited_writev(fd, &(struct iovec) {bytes, length}, 1)
 #include "../interposer/connection.c"
@@ -301,7 +302,8 @@ static const struct kind {
     uint32_t type, payload;
 } KINDS[] = {{"nop", 0, 0}, {"client_nop", 0, 4}, {"list_reply", 104, 1}, {"master_ack", 104, 17}, {"create", 110, 12},
     {"delete", 120, 12}, {"deleted", 121, 9}, {"duplicate", 130, 24}, {"set_version", 140, 16}, {"duptrunc", 170, 28},
-    {"registered", 401, 12}, {"reply", 403, 12}, {"large", 403, 200003}, {"grant", 435, 40}, {"locked", 435, 5}};
+    {"registered", 401, 12}, {"reply", 403, 12}, {"large", 403, 200003}, {"grant", 435, 40}, {"locked", 435, 5},
+    {"replicate", 150, 18}, {"replicated", 151, 13}, {"join", 158, 69}, {"joined", 159, 13}};
 
 static void encode(uint8_t *bytes, uint64_t value, int length) {
     for (int i = 0; i < length; i++) {
@@ -354,6 +356,7 @@ static inline void reset(void) {
     changelog.scanner = (struct scanner) {0};
     released = deletion_count = peer_count = 0;
     event_count = 0;
+    replication_count = 0;
 }
 
 #endif

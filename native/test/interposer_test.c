@@ -742,6 +742,31 @@ static void only_final_results_of_deletions_are_reported_at_any_split(void) {
     }
 }
 
+static void receive_result(const char *name, uint64_t chunk, size_t split) {
+    uint8_t input[64];
+    const size_t length = encode_message(input, name, chunk, 1, 0);
+    CHECK(write(server->remote, input, length) == (ssize_t) length);
+    await_input(server->fd);
+    CHECK(read(server->fd, input, split) == (ssize_t) split);
+    CHECK(read(server->fd, input, sizeof input) == (ssize_t) (length - split));
+}
+
+static bool has_replications(int64_t ended, int64_t ordered) {
+    return control_ended_replications(&agent) == ended && control_replications(&agent) == ordered;
+}
+
+static void replications_count_as_ended_only_up_to_the_oldest_that_runs(void) {
+    offer(server, "replicate:1 set_version:9 join:2 replicate:3");
+    CHECK(got(server, "replicate:1 set_version:9 join:2 replicate:3") && has_replications(0, 3));
+    receive_result("joined", 2, 3);
+    receive_result("replicated", 9, 8);
+    CHECK(has_replications(0, 3));
+    receive_result("replicated", 1, 12);
+    CHECK(has_replications(2, 3));
+    connection_close(connection_find(server->fd));
+    CHECK(has_replications(3, 3));
+}
+
 static void reply_to_a_list_of_chunks_waits_from_the_end_of_a_turn_until_the_next(void) {
     start_turn(test_time + 1);
     offer(server, "list_reply");
@@ -972,6 +997,7 @@ int main(void) {
     RUN(full_table_of_deletions_blocks_the_connection);
     RUN(deletion_that_cannot_be_reported_blocks_the_connection);
     RUN(only_final_results_of_deletions_are_reported_at_any_split);
+    RUN(replications_count_as_ended_only_up_to_the_oldest_that_runs);
     RUN(reply_to_a_list_of_chunks_waits_from_the_end_of_a_turn_until_the_next);
     RUN(parked_connection_wakes_for_input_output_and_a_reset);
     RUN(reused_descriptor_inherits_nothing_although_a_child_keeps_the_old_socket);

@@ -82,6 +82,9 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     private static final NativeFunction LEND = SynchronousLibrary.bind("control_lend", INT, POINTER, LONG, LONG);
     private static final NativeFunction HAS_LOST_REPORTS =
             SynchronousLibrary.bind("control_has_lost_reports", INT, POINTER);
+    private static final NativeFunction REPLICATIONS = SynchronousLibrary.bind("control_replications", LONG, POINTER);
+    private static final NativeFunction ENDED_REPLICATIONS =
+            SynchronousLibrary.bind("control_ended_replications", LONG, POINTER);
     private static final NativeFunction REFUSALS = SynchronousLibrary.bind("control_refusals", LONG, POINTER, LONG);
     private static final NativeFunction FENCED_REFUSALS =
             SynchronousLibrary.bind("control_fenced_refusals", LONG, POINTER, LONG);
@@ -404,6 +407,16 @@ public final class Interposer implements ReplyControl, AutoCloseable {
         return peer == 0
                 ? Optional.empty()
                 : Optional.of(new SocketName((int) (peer >>> Character.SIZE), (char) peer).toSocketAddress());
+    }
+
+    /** Returns the number of replications that mfsmaster has ordered; 0 after {@link #close}. */
+    public long replications() {
+        return callIfOpen(REPLICATIONS, link);
+    }
+
+    /** Returns the number up to which all {@link #replications} have ended, with or without success. */
+    public long endedReplications() {
+        return callIfOpen(ENDED_REPLICATIONS, link);
     }
 
     /** Returns whether the library has ever lost a {@link LoanEvent.Appended}. */

@@ -29,15 +29,11 @@ final class CensusValidity {
     private Optional<String> failure = Optional.empty();
     private long endedAt;
 
-    /** Whether the result is known to include no piece that a chunkserver was still fetching. */
-    private boolean settled;
-
     /** Starts a new round. */
     void invalidate() {
         round++;
         result = Optional.empty();
         failure = Optional.empty();
-        settled = false;
     }
 
     /** Starts a new round if chunkservers or classes have changed, or if chunks have lost pieces. */
@@ -53,12 +49,6 @@ final class CensusValidity {
         }
         layout = newLayout;
         lacking = newLacking;
-        // A chunk that is being moved is above its goal, because mfsmaster counts the new piece from the start.
-        boolean isMoving = site.classesInUse().stream()
-                .flatMap(each -> each.states().stream())
-                .anyMatch(state -> state.aboveGoal() > 0);
-        settled |= result.filter(found -> found.exposed() == 0 && !(found.marginal() && isMoving))
-                .isPresent();
     }
 
     /** Returns a value that changes with the chunkservers, their hosts and racks, and the rules of the classes. */
@@ -89,16 +79,19 @@ final class CensusValidity {
     /** Returns the present round if a census should run now. */
     OptionalLong due(long nowNanos) {
         boolean isFirst = result.isEmpty() && failure.isEmpty();
-        return isFirst || nowNanos - endedAt >= (settled ? REPEAT_NANOS : RETRY_NANOS)
+        return isFirst || nowNanos - endedAt >= (isSafe() ? REPEAT_NANOS : RETRY_NANOS)
                 ? OptionalLong.of(round)
                 : OptionalLong.empty();
+    }
+
+    private boolean isSafe() {
+        return result.filter(found -> found.exposed() == 0).isPresent();
     }
 
     void onResult(long ofRound, ChunkCensus.Result found, long nowNanos) {
         if (ofRound == round) {
             result = Optional.of(found);
             failure = Optional.empty();
-            settled &= found.exposed() == 0;
             endedAt = nowNanos;
         }
     }
@@ -107,7 +100,6 @@ final class CensusValidity {
         if (ofRound == round) {
             result = Optional.empty();
             failure = Optional.of(cause);
-            settled = false;
             endedAt = nowNanos;
         }
     }
@@ -122,7 +114,7 @@ final class CensusValidity {
                     "the locations of the chunks are unknown: " + failure.get(),
                     Optional.of("correct that, or run one chunkserver with all disks of each host")));
         }
-        if (settled) {
+        if (isSafe()) {
             return Optional.empty();
         }
         return result.filter(found -> found.exposed() > 0)

@@ -40,9 +40,8 @@ public final class ChunkCensus {
      *
      * @param exposed the number of chunks that cannot be read without some host
      * @param hosts the names of those hosts
-     * @param marginal whether the loss of such a host would leave any other chunk without a spare piece
      */
-    public record Result(long exposed, List<String> hosts, boolean marginal) {}
+    public record Result(long exposed, List<String> hosts) {}
 
     private final UnaryOperator<String> hostOf;
     private final Map<String, String> hostsByAddress = new HashMap<>();
@@ -54,7 +53,6 @@ public final class ChunkCensus {
     private long seen;
     private long lastSeen;
     private long exposed;
-    private boolean marginal;
 
     /** @param hostOf as in {@link Site} */
     public ChunkCensus(UnaryOperator<String> hostOf) {
@@ -69,7 +67,7 @@ public final class ChunkCensus {
         if (!files.isEmpty()) {
             master.pieces(nextPositions()).forEach(this::examine);
         } else if (isComplete(atStart.get(), master.totals())) {
-            return Optional.of(new Result(exposed, List.copyOf(hosts), marginal));
+            return Optional.of(new Result(exposed, List.copyOf(hosts)));
         } else {
             for (Inode inode : master.inodes(nextInode, BATCH)) {
                 seen++;
@@ -117,7 +115,6 @@ public final class ChunkCensus {
         for (String host : shared) {
             long spare = spare(
                     pieces.stream().filter(piece -> !hostOf(piece).equals(host)).toList());
-            marginal |= spare == 0;
             if (spare < 0 && spare(pieces) >= 0) {
                 hosts.add(host);
                 isExposed = true;

@@ -17,6 +17,7 @@ import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 public final class HostLossJudge {
     private final SingleCopies singleCopies = new SingleCopies();
     private final CensusValidity census = new CensusValidity();
+    private final UnfinishedCopies unfinished = new UnfinishedCopies();
     private boolean needsCensus;
 
     /**
@@ -27,7 +28,7 @@ public final class HostLossJudge {
     public record Judgement(HostLoss hostLoss, long endangered) {}
 
     /** Judges a sample. Call this about once a second, after the chunkservers have had time to register. */
-    public Judgement judge(Site site, long nowNanos) {
+    public Judgement judge(Site site, Replications replications, long nowNanos) {
         ChunkProgress chunks = site.chunks();
         long endangered = singleCopies.countEndangered(site, nowNanos);
         List<String> all = site.addressesOf(site.hosts(Chunkserver::connected).keySet());
@@ -54,6 +55,7 @@ public final class HostLossJudge {
             }
             found.addAll(judgeSharedHosts(site, endangered > 0 || chunks.disconnecting()));
         }
+        found.addAll(unfinished.after(found, replications, all));
         return new Judgement(new HostLoss(found), endangered);
     }
 

@@ -60,14 +60,12 @@ final class StorageClassReader {
         long[] chunks = new long[states];
         long[] encoded = new long[states];
         long[] belowGoal = new long[states];
-        long[] aboveGoal = new long[states];
         for (int row = 0; row < 3 * formats; row++) { // below, at and above the goal
             for (int state = 0; state < states; state++) {
                 long count = in.nonNegative64("number of chunks");
                 chunks[state] += count;
                 encoded[state] += row % formats == 1 ? count : 0;
                 belowGoal[state] += row / formats == 0 ? count : 0;
-                aboveGoal[state] += row / formats == 2 ? count : 0;
             }
         }
         in.skip(isVersion4 ? 6 : 1); // priority and permissions
@@ -82,7 +80,7 @@ final class StorageClassReader {
         List<State> all = new ArrayList<>();
         for (int state = 0; state < states; state++) {
             Rule rule = readRule(in, headers.get(state), isVersion4);
-            all.add(new State(rule, chunks[state], encoded[state], belowGoal[state], aboveGoal[state]));
+            all.add(new State(rule, chunks[state], encoded[state], belowGoal[state]));
         }
         return new StorageClass(
                 name, assigned, create.pieces().isEmpty() ? all.getFirst().rule() : create, List.copyOf(all));

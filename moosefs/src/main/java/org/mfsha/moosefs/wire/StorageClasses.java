@@ -39,9 +39,8 @@ public record StorageClasses(List<StorageClass> classes, long endangeredChunks) 
      *
      * @param encoded the number of those that are stored as erasure-coded parts
      * @param belowGoal the number of those that lack a copy or a part
-     * @param aboveGoal the number of those that have too many, including one that is still being written
      */
-    public record State(Rule rule, long chunks, long encoded, long belowGoal, long aboveGoal) {}
+    public record State(Rule rule, long chunks, long encoded, long belowGoal) {}
 
     /** How firmly mfsmaster follows a rule's labels (mfsscadmin(1), option -m). */
     public enum Mode {

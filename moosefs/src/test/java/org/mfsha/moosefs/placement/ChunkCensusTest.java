@@ -58,22 +58,22 @@ final class ChunkCensusTest implements ChunkLocations {
 
     @ParameterizedTest
     @CsvSource({
-        "a b, 0, false",
-        "a, 0, false",
-        "a a, 1, false",
-        "a a b, 0, true",
-        "a a b c, 0, false",
-        "a1 b2 c3 d4 e5, 0, false",
-        "a1 a2 b3 c4 d5, 1, false",
-        "a1 a2 b3 c3 d4 e5, 1, false",
-        "a1 a2 b3 c4 d5 e, 0, true",
-        "a1 a2 b3, 0, false"
+        "a b, 0",
+        "a, 0",
+        "a a, 1",
+        "a a b, 0",
+        "a a b c, 0",
+        "a1 b2 c3 d4 e5, 0",
+        "a1 a2 b3 c4 d5, 1",
+        "a1 a2 b3 c3 d4 e5, 1",
+        "a1 a2 b3 c4 d5 e, 0",
+        "a1 a2 b3, 0"
     })
-    void findsChunkThatDependsOnAHostWithSeveralPieces(String chunk, long exposed, boolean marginal) throws Exception {
+    void findsChunkThatDependsOnAHostWithSeveralPieces(String chunk, long exposed) throws Exception {
         files.put(2L, List.of(chunk));
 
         assertThat(census())
-                .isEqualTo(new ChunkCensus.Result(exposed, exposed > 0 ? List.of("a") : List.of(), marginal));
+                .isEqualTo(new ChunkCensus.Result(exposed, exposed > 0 ? List.of("a") : List.of()));
         assertThat(requests).isLessThan(1_000);
     }
 

@@ -60,6 +60,7 @@ final class EmulatedSite implements AutoCloseable {
     private final HostLossJudge judge = new HostLossJudge();
     private int names;
     private long now;
+    private long endedReplications;
 
     EmulatedSite(Path home, List<Server> layout, int uniqueMode, String topology) throws Exception {
         Path topologyFile = Files.writeString(Files.createDirectories(home).resolve("topology.cfg"), topology);
@@ -202,17 +203,6 @@ final class EmulatedSite implements AutoCloseable {
         }
     }
 
-    /** Completes the commands that mfsmaster has issued so far, and no later ones. */
-    void finishCommands() throws IOException {
-        var _ = sample(); // mfsmaster sends the commands no later than its replies.
-        for (EmulatedChunkserver server : servers.keySet()) {
-            server.receive();
-        }
-        for (EmulatedChunkserver server : servers.keySet()) {
-            var _ = server.execute();
-        }
-    }
-
     private boolean work() throws IOException, InterruptedException {
         boolean hasWorked = false;
         for (EmulatedChunkserver server : servers.keySet()) {
@@ -272,12 +262,32 @@ final class EmulatedSite implements AutoCloseable {
     /** Returns the answers before and after any census that is due, a minute later. No chunk moves meanwhile. */
     List<HostLoss> judge() throws IOException {
         now += TIMEOUT.toNanos();
-        HostLoss first = judge.judge(sample(), now).hostLoss();
+        HostLoss first = judgeSample();
         OptionalLong due = judge.dueCensus(now);
         if (due.isPresent()) {
             judge.onCensus(due.getAsLong(), census(), now);
         }
-        return List.of(first, judge.judge(sample(), now).hostLoss());
+        return List.of(first, judgeSample());
+    }
+
+    private HostLoss judgeSample() throws IOException {
+        long ordered = orderedReplications();
+        if (servers.keySet().stream().noneMatch(EmulatedChunkserver::isReplicating)) {
+            endedReplications = ordered;
+        }
+        Site site = sample();
+        return judge.judge(site, new Replications(endedReplications, orderedReplications()), now)
+                .hostLoss();
+    }
+
+    /** Counts as the interposer does. mfsmaster sends the commands no later than its replies to a sample. */
+    private long orderedReplications() throws IOException {
+        long sum = 0;
+        for (EmulatedChunkserver server : servers.keySet()) {
+            server.receive();
+            sum += server.replications();
+        }
+        return sum;
     }
 
     private ChunkCensus.Result census() throws IOException {

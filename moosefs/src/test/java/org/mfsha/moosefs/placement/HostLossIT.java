@@ -209,12 +209,6 @@ final class HostLossIT {
     private void compare(EmulatedSite site, String phase, String name) throws Exception {
         List<HostLoss> answers = site.judge();
         boolean isExposed = site.mostUnreadable() > 0;
-        if (isExposed && answers.getLast().obstacles().isEmpty()) {
-            // mfsmaster lists a copy that is being fetched like a complete one. This is counted separately.
-            site.finishCommands();
-            isExposed = site.mostUnreadable() > 0;
-            outcomes.merge("yes, before the running replications had ended", isExposed ? 0 : 1, Integer::sum);
-        }
         if (phase.isEmpty() && !isExposed) {
             site.write(40);
             isExposed = site.mostUnreadable() > 0 && answers.getLast().answer() != Answer.YES;

@@ -29,7 +29,7 @@ import org.mfsha.moosefs.wire.StorageClasses.StorageClass;
  * address.
  */
 final class HostLossJudgeTest {
-    private static final ChunkCensus.Result CLEAN = new ChunkCensus.Result(0, List.of(), false);
+    private static final ChunkCensus.Result CLEAN = new ChunkCensus.Result(0, List.of());
 
     private final HostLossJudge judge = new HostLossJudge();
     private MooseVersion master = new MooseVersion(4, 59, 2);
@@ -37,6 +37,7 @@ final class HostLossJudgeTest {
     private Optional<StorageClass> storageClass = Optional.of(Classes.of("c", "2*/[IP]", "2*/[IP]"));
     private boolean disconnecting;
     private int fewestCopies = Integer.MAX_VALUE;
+    private Replications replications = new Replications(0, 0);
     private long now;
 
     private Site site(String text) {
@@ -69,7 +70,7 @@ final class HostLossJudgeTest {
 
     private HostLoss judge(String site) {
         now += Duration.ofSeconds(1).toNanos();
-        return judge.judge(site(site), now).hostLoss();
+        return judge.judge(site(site), replications, now).hostLoss();
     }
 
     private List<Kind> kinds(String site) {
@@ -80,6 +81,28 @@ final class HostLossJudgeTest {
         var _ = judge(site);
         judge.dueCensus(now).ifPresent(number -> judge.onCensus(number, result, now));
         return judge(site);
+    }
+
+    @Test
+    void answerWaitsForTheReplicationsThatHaveEndedAnObstacleButNotForLaterOnes() {
+        disconnecting = true;
+        assertThat(kinds("x x x")).containsExactly(Kind.PENDING);
+
+        disconnecting = false;
+        replications = new Replications(3, 5);
+        assertThat(kinds("x x x")).containsExactly(Kind.PENDING);
+        replications = new Replications(4, 9);
+        assertThat(kinds("x x x")).containsExactly(Kind.PENDING);
+
+        replications = new Replications(5, 9);
+        assertThat(kinds("x x x")).isEmpty();
+    }
+
+    @Test
+    void firstAnswerWaitsForTheRunningReplications() {
+        replications = new Replications(0, 1);
+
+        assertThat(judge("x x x").answer()).isEqualTo(HostLoss.Answer.UNKNOWN);
     }
 
     /** The rules are those for creating, keeping, archiving and the trash. Hosts 1 and 2 are in one rack. */
@@ -163,7 +186,7 @@ final class HostLossJudgeTest {
         settings = PlacementSettings.parse(
                 "REMAP_BITS = 8\nREMAP_SOURCE_IP_CLASS = 11.0.0.0\nREMAP_DESTINATION_IP_CLASS = 10.0.0.0\n", "");
 
-        HostLoss answer = afterCensus("x.x x", new ChunkCensus.Result(7, List.of("h1"), false));
+        HostLoss answer = afterCensus("x.x x", new ChunkCensus.Result(7, List.of("h1")));
 
         assertThat(answer.forHost(Set.of("10.0.2.1")).obstacles()).isEmpty();
         assertThat(answer.forHost(Set.of("11.0.1.1")).obstacles())
@@ -202,15 +225,16 @@ final class HostLossJudgeTest {
         assertThat(kinds("x.x x.x")).isEmpty();
 
         fewestCopies = 2;
-        storageClass = Optional.of(new StorageClass("c", true, rule, List.of(new State(rule, 100, 0, 1, 1))));
-        assertThat(afterCensus("x.x x.x", new ChunkCensus.Result(0, List.of(), true))
+        replications = new Replications(0, 1);
+        storageClass = Optional.of(new StorageClass("c", true, rule, List.of(new State(rule, 100, 0, 1))));
+        assertThat(afterCensus("x.x x.x", new ChunkCensus.Result(0, List.of()))
                         .answer())
                 .isEqualTo(Answer.UNKNOWN);
 
-        storageClass = Optional.of(new StorageClass("c", true, rule, List.of(new State(rule, 100, 0, 1, 0))));
+        replications = new Replications(1, 1);
         assertThat(kinds("x.x x.x")).isEmpty();
 
-        storageClass = Optional.of(new StorageClass("c", true, rule, List.of(new State(rule, 100, 0, 2, 0))));
+        storageClass = Optional.of(new StorageClass("c", true, rule, List.of(new State(rule, 100, 0, 2))));
         assertThat(kinds("x.x x.x")).containsExactly(Kind.PENDING);
     }
 }

@@ -56,7 +56,7 @@ public final class Classes {
     public static StorageClass of(String name, String create, String... states) {
         List<State> all = new ArrayList<>();
         for (String state : states) {
-            all.add(new State(rule(state), 100, 0, 0, 0));
+            all.add(new State(rule(state), 100, 0, 0));
         }
         return new StorageClass(name, true, rule(create), all);
     }

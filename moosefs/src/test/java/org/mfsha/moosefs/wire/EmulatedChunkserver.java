@@ -23,6 +23,7 @@ public final class EmulatedChunkserver implements AutoCloseable {
     private final PacketChannel channel;
     private final Packet idle;
     private final Queue<Packet> commands = new ArrayDeque<>();
+    private long replications;
 
     /** The highest byte is the number of the part, or 0 for a full copy. */
     private final Set<Long> pieces = new HashSet<>();
@@ -56,18 +57,28 @@ public final class EmulatedChunkserver implements AutoCloseable {
         while (channel.hasInput()) {
             for (var next = channel.receive(Duration.ZERO); next.isPresent(); next = channel.pollBuffered()) {
                 commands.add(next.get());
+                replications += isReplication(next.get()) ? 1 : 0;
             }
         }
+    }
+
+    private static boolean isReplication(Packet command) {
+        return Set.of(150, 154, 156, 158).contains(command.type());
+    }
+
+    /** Returns the number of replications that have been received. */
+    public long replications() {
+        return replications;
+    }
+
+    /** Returns whether one of them has not been executed yet. */
+    public boolean isReplicating() {
+        return commands.stream().anyMatch(EmulatedChunkserver::isReplication);
     }
 
     /** Executes the commands that have arrived, and returns whether there were any. */
     public boolean work() throws IOException {
         receive();
-        return execute();
-    }
-
-    /** Executes the commands that have been received, and returns whether there were any. */
-    public boolean execute() throws IOException {
         boolean hasWorked = false;
         while (!commands.isEmpty()) {
             hasWorked |= execute(commands.remove());

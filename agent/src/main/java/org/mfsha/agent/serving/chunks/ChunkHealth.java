@@ -20,6 +20,7 @@ import org.mfsha.moosefs.placement.ChunkCensus;
 import org.mfsha.moosefs.placement.HostLoss;
 import org.mfsha.moosefs.placement.HostLossJudge;
 import org.mfsha.moosefs.placement.PlacementRules;
+import org.mfsha.moosefs.placement.Replications;
 import org.mfsha.moosefs.placement.Site;
 import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
@@ -65,7 +66,7 @@ final class ChunkHealth {
     }
 
     /** Describes the next sample after the registration. The wall clock's time is only displayed. */
-    synchronized Report update(Site sample, long nowNanos, Instant time) {
+    synchronized Report update(Site sample, Replications replications, long nowNanos, Instant time) {
         List<Chunkserver> unusable = sample.list().unusable();
         Map<String, Absence> earlier = absences;
         absences = new HashMap<>();
@@ -81,7 +82,7 @@ final class ChunkHealth {
         }
         PeerCounts servers = PeerCounts.of(sample.list().servers().size() - peers.size(), peers, hostName);
         ChunkProgress chunks = sample.chunks();
-        HostLossJudge.Judgement judgement = judge.judge(sample, nowNanos);
+        HostLossJudge.Judgement judgement = judge.judge(sample, replications, nowNanos);
         long endangered = judgement.endangered();
 
         List<Problem> problems = new ArrayList<>();

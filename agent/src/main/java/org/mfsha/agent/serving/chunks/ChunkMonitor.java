@@ -20,6 +20,8 @@ import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.Interposer;
+import org.mfsha.moosefs.placement.Replications;
 import org.mfsha.moosefs.placement.Site;
 import org.mfsha.moosefs.recovery.placeholders.PlaceholderPolicy;
 import org.mfsha.moosefs.wire.ChunkserverList;
@@ -44,6 +46,7 @@ final class ChunkMonitor implements LeaderTask {
     private final UnverifiedChunks unverified;
     private final MovingChunkservers moving;
     private final SiteReader sites;
+    private final Interposer interposer;
 
     @GuardedBy("this")
     private boolean registered;
@@ -72,6 +75,7 @@ final class ChunkMonitor implements LeaderTask {
             UnverifiedChunks unverified,
             MovingChunkservers moving,
             SiteReader sites,
+            Interposer interposer,
             ChunkHealth health,
             RetryUntilDone.Attempt enableJobs) {
         this.endpoint = endpoint;
@@ -80,6 +84,7 @@ final class ChunkMonitor implements LeaderTask {
         this.unverified = unverified;
         this.moving = moving;
         this.sites = sites;
+        this.interposer = interposer;
         this.health = health;
         this.jobs = new ChunkJobStarter(enableJobs);
     }
@@ -149,6 +154,7 @@ final class ChunkMonitor implements LeaderTask {
 
     @GuardedBy("this")
     private void examine(MasterProbe master, List<Problem> found) throws IOException {
+        long endedReplications = interposer.endedReplications();
         // During the registration, a disconnected chunkserver is not known to be absent.
         ChunkserverList list = registered ? known.update(master) : master.chunkservers();
         Site site = sites.read(master, list, registered);
@@ -164,8 +170,11 @@ final class ChunkMonitor implements LeaderTask {
         }
         moving.problem(list, BootClock.nanos()).ifPresent(found::add);
         if (registered) {
-            ChunkHealth.Report latest =
-                    health.update(site, BootClock.nanos(), Instant.now().truncatedTo(ChronoUnit.SECONDS));
+            ChunkHealth.Report latest = health.update(
+                    site,
+                    new Replications(endedReplications, interposer.replications()),
+                    BootClock.nanos(),
+                    Instant.now().truncatedTo(ChronoUnit.SECONDS));
             report = Optional.of(latest);
             found.addAll(latest.problems());
             if (moving.explainsAbsences(list, BootClock.nanos())) {

@@ -102,6 +102,7 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
                 unverified,
                 moving,
                 new SiteReader(launcher.configStore(), hostNames::of),
+                promoted.master().interposer(),
                 health,
                 () -> {
                     launcher.allowReplication(promoted.replica().directory());

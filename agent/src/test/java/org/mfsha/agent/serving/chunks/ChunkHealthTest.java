@@ -16,6 +16,7 @@ import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 import org.mfsha.moosefs.placement.ChunkCensus;
 import org.mfsha.moosefs.placement.PlacementSettings;
+import org.mfsha.moosefs.placement.Replications;
 import org.mfsha.moosefs.placement.Site;
 import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
@@ -49,7 +50,7 @@ final class ChunkHealthTest {
 
     /** Takes a sample ten seconds later. Some of the chunks with one copy were created so. */
     private ChunkHealth.Report sample(long withOneCopy, long createdSo) {
-        var lazy = new StorageClass("lazy", true, rule(0, _ -> true), List.of(new State(copies, 100, 0, createdSo, 0)));
+        var lazy = new StorageClass("lazy", true, rule(0, _ -> true), List.of(new State(copies, 100, 0, createdSo)));
         var chunks = new ChunkProgress(0, 0, withOneCopy, missing, false, false, 2, 2, 1, 2_000, 7);
         var classes = new StorageClasses(List.of(lazy), withOneCopy);
         now += Duration.ofSeconds(10).toNanos();
@@ -61,6 +62,7 @@ final class ChunkHealthTest {
                         Optional.of(classes),
                         settings,
                         HOST_NAME),
+                new Replications(0, 0),
                 now,
                 Instant.EPOCH.plusNanos(now));
     }
@@ -173,7 +175,7 @@ final class ChunkHealthTest {
         health.onCensusFailed(health.dueCensus(now).orElseThrow(), "refused", now);
         assertThat(sample(0, 0).problems()).extracting(Problem::id).containsExactly(ProblemId.PLACEMENT_UNKNOWN);
 
-        health.onCensus(health.dueCensus(now).orElseThrow(), new ChunkCensus.Result(0, List.of(), false), now);
+        health.onCensus(health.dueCensus(now).orElseThrow(), new ChunkCensus.Result(0, List.of()), now);
         assertThat(sample(0, 0).problems()).isEmpty();
     }
 
