@@ -210,6 +210,11 @@ public final class PlacementRules {
         Rule rule = applied.rule();
         int distinct = applied.distinct();
         if (rule.isEncoded()) {
+            int needed = Math.ceilDiv(rule.pieces().size(), rule.goal() - 1);
+            if (site.hosts(Chunkserver::connected).size() < needed) {
+                return "its erasure-coded parts need at least " + needed + " hosts: add hosts, or give the files a"
+                        + " class with full copies";
+            }
             return "MooseFS does not separate erasure-coded parts by host: run one chunkserver with all disks of each"
                     + " host, or give one chunkserver of each host a label and demand it, as in @4+1,E";
         }
@@ -236,8 +241,11 @@ public final class PlacementRules {
             return "append /[IP] to each rule of the class that has no separation, as in"
                     + " `mfsscadmin modify -K '2*/[IP]' CLASS`";
         }
-        return "set CHUNKS_UNIQUE_MODE = 1 in mfsmaster.cfg unless it is 2, and run `mfsha apply`. MooseFS 3 follows it"
-                + " for new chunks only in a class with labels, such as 2A with LABELS = A on all chunkservers";
+        String labels = "MooseFS 3 follows CHUNKS_UNIQUE_MODE for new chunks only in a class with labels: use one"
+                + " such as 2A, with LABELS = A on all chunkservers";
+        return site.settings().distinct() != 0
+                ? labels
+                : "set CHUNKS_UNIQUE_MODE = 1 in mfsmaster.cfg, and run `mfsha apply`. " + labels;
     }
 
     private static String letters(int labels) {

@@ -131,11 +131,11 @@ final class HostLossJudgeTest {
             4 | 0 | A.A B.B         | A,B A,B                     |
             4 | 0 | A.A B.B         | A,B:o A,B:o                 | overloaded
             4 | 0 | A.A C.C         | A,B A,B                     | too few
-            4 | 1 | x.x x.x x.x     | 2* 2* @4+1                  | erasure-coded
+            4 | 1 | x.x x.x x.x     | 2* 2* @4+1                  | at least 5 hosts
             4 | 1 | x.x x.x x       | 2* 2* @4+1                  |
             4 | 1 | A.x A A A A A.x | 2* 2* @4+1,A                |
             4 | 1 | A.x A A A A A.x | 2* 2* @4+1,A:l              | erasure-coded
-            3 | 0 | x.x x.x         | 2* 2*                       | CHUNKS_UNIQUE_MODE
+            3 | 0 | x.x x.x         | 2* 2*                       | set CHUNKS_UNIQUE_MODE
             3 | 1 | x.x x.x         | 2* 2*                       | class with labels
             3 | 1 | A.A A.A         | 2A 2A                       |
             """)
