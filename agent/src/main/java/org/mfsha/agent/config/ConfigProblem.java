@@ -12,6 +12,11 @@ import java.nio.file.Path;
  * @param critical whether the problem prevents failover; always true if it prevents the agent from starting
  */
 public record ConfigProblem(Path file, int line, String message, String remedy, boolean critical) {
+    /** Masks a cluster key, which an operator may have pasted into a value that the message quotes. */
+    public ConfigProblem {
+        message = message.replaceAll("[0-9a-fA-F]{64}", "(not shown)");
+    }
+
     /** Creates a critical problem. */
     public ConfigProblem(Path file, int line, String message, String remedy) {
         this(file, line, message, remedy, true);
