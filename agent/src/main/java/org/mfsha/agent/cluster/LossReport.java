@@ -21,7 +21,7 @@ import org.mfsha.moosefs.files.DurableFile;
 final class LossReport {
     private static final Logger LOG = System.getLogger(LossReport.class.getName());
     private static final String HEADER = "mfsha acknowledged-losses 1";
-    private static final String ACKNOWLEDGE = "; then run `mfsha history --acknowledge` on this node";
+    static final String ACKNOWLEDGE = "; then run `mfsha history --acknowledge` on this node";
 
     private final Path file;
     private volatile Set<String> acknowledged;

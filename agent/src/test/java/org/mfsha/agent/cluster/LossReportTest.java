@@ -43,7 +43,9 @@ final class LossReportTest {
         var restarted = TakeoverHistory.open(directory);
         assertThat(restarted.problems()).map(Problem::id).containsExactly(ProblemId.CHANGES_LOST);
 
-        assertThat(restarted.acknowledgeLosses()).contains("lost in the takeover of epoch 2");
+        assertThat(restarted.acknowledgeLosses())
+                .contains("lost in the takeover of epoch 2")
+                .doesNotContain("--acknowledge");
         assertThat(restarted.problems()).isEmpty();
         assertThat(TakeoverHistory.open(directory).problems()).isEmpty();
         assertThat(restarted.acknowledgeLosses()).isEqualTo("No loss is listed on this node.");
