@@ -36,7 +36,8 @@ static void report_ended_replications(void) {
 
 static void remove_replication(int index) {
     replication_count--;
-    memmove(replications + index, replications + index + 1, (size_t) (replication_count - index) * sizeof *replications);
+    memmove(
+        replications + index, replications + index + 1, (size_t) (replication_count - index) * sizeof *replications);
     report_ended_replications();
 }
 

@@ -72,8 +72,7 @@ final class ChunkCensusTest implements ChunkLocations {
     void findsChunkThatDependsOnAHostWithSeveralPieces(String chunk, long exposed) throws Exception {
         files.put(2L, List.of(chunk));
 
-        assertThat(census())
-                .isEqualTo(new ChunkCensus.Result(exposed, exposed > 0 ? List.of("a") : List.of()));
+        assertThat(census()).isEqualTo(new ChunkCensus.Result(exposed, exposed > 0 ? List.of("a") : List.of()));
         assertThat(requests).isLessThan(1_000);
     }
 

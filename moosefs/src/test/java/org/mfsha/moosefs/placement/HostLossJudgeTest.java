@@ -227,8 +227,7 @@ final class HostLossJudgeTest {
         fewestCopies = 2;
         replications = new Replications(0, 1);
         storageClass = Optional.of(new StorageClass("c", true, rule, List.of(new State(rule, 100, 0, 1))));
-        assertThat(afterCensus("x.x x.x", new ChunkCensus.Result(0, List.of()))
-                        .answer())
+        assertThat(afterCensus("x.x x.x", new ChunkCensus.Result(0, List.of())).answer())
                 .isEqualTo(Answer.UNKNOWN);
 
         replications = new Replications(1, 1);
