@@ -99,13 +99,19 @@ final class EmulatedSite implements AutoCloseable {
     private void awaitCounts(MasterProbe probe) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         for (var counts = probe.chunkProgress();
-                counts.registering() || counts.disconnecting();
+                counts.registering() || counts.disconnecting() || awaitsSpace();
                 counts = probe.chunkProgress()) {
             if (System.nanoTime() > deadline) {
                 throw new IOException("mfsmaster's counts did not become final");
             }
             work();
         }
+    }
+
+    /** mfsmaster refuses all writes until it has added up the free space, which it does once a second. */
+    private boolean awaitsSpace() throws IOException {
+        return servers.values().stream().anyMatch(server -> !server.full())
+                && Files.getFileStore(mount).getUsableSpace() == 0;
     }
 
     /** Creates a class with options of mfsscadmin, and gives it to the root directory and to all files. */
@@ -161,7 +167,9 @@ final class EmulatedSite implements AutoCloseable {
     }
 
     private ByteBuffer call(PacketChannel client, int type, ByteBuffer payload) throws IOException {
-        client.send(new Packet(type, payload.array()));
+        byte[] bytes = new byte[payload.capacity()];
+        payload.get(0, bytes);
+        client.send(new Packet(type, bytes));
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() < deadline) {
             Optional<Packet> reply = client.receive(Duration.ofMillis(1)).filter(packet -> packet.type() == type + 1);

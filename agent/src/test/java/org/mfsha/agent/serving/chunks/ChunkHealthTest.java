@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
-import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.status.ChunkCounts;
 import org.mfsha.agent.status.Problem;
@@ -30,9 +29,7 @@ import org.mfsha.moosefs.wire.StorageClasses.StorageClass;
 
 /** The hosts m1, m2 and m3 have the labels A, B and C. */
 final class ChunkHealthTest {
-    private static final UnaryOperator<String> HOST_NAME = address -> address.replace("10.0.0.", "m");
-
-    private final ChunkHealth health = new ChunkHealth(HOST_NAME);
+    private final ChunkHealth health = new ChunkHealth(ChunkHealthTest::hostName);
     private final List<Chunkserver> servers =
             new ArrayList<>(List.of(server(1, 9422, true), server(2, 9422, true), server(3, 9422, true)));
     private Rule copies = rule(0, _ -> true, _ -> true);
@@ -48,6 +45,10 @@ final class ChunkHealthTest {
         servers.set(2, server(3, 9422, connected));
     }
 
+    private static String hostName(String address) {
+        return address.replace("10.0.0.", "m");
+    }
+
     /** Takes a sample ten seconds later. Some of the chunks with one copy were created so. */
     private ChunkHealth.Report sample(long withOneCopy, long createdSo) {
         var lazy = new StorageClass("lazy", true, rule(0, _ -> true), List.of(new State(copies, 100, 0, createdSo)));
@@ -61,7 +62,7 @@ final class ChunkHealthTest {
                         chunks,
                         Optional.of(classes),
                         settings,
-                        HOST_NAME),
+                        ChunkHealthTest::hostName),
                 new Replications(0, 0),
                 now,
                 Instant.EPOCH.plusNanos(now));
