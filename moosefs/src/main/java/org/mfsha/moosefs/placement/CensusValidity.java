@@ -25,6 +25,7 @@ final class CensusValidity {
     private long round;
     private List<?> layout = List.of();
     private long lacking;
+    private long reduced;
     private Optional<ChunkCensus.Result> result = Optional.empty();
     private Optional<String> failure = Optional.empty();
     private long endedAt;
@@ -44,11 +45,26 @@ final class CensusValidity {
                         .filter(state -> state.rule().goal() <= each.create().goal())) // Others lack pieces at first.
                 .mapToLong(State::belowGoal)
                 .sum();
-        if (!newLayout.equals(layout) || newLacking > lacking) {
+        long newReduced = countReducedInAnyOrder(site);
+        if (!newLayout.equals(layout) || newLacking > lacking || newReduced > reduced) {
             invalidate();
         }
         layout = newLayout;
         lacking = newLacking;
+        reduced = newReduced;
+    }
+
+    /**
+     * Counts the chunks that MooseFS 3 has archived with fewer copies. It can delete the surplus ones before it makes
+     * one with the right labels, which may leave the rest on one host (chunks.c, chunk_do_jobs; 3.0.117).
+     */
+    private static long countReducedInAnyOrder(Site site) {
+        return site.classesInUse().stream()
+                .flatMap(each -> each.states().stream()
+                        .filter(state -> site.master().major() == 3
+                                && state.rule().goal() < each.keep().goal()))
+                .mapToLong(State::chunks)
+                .sum();
     }
 
     /** Returns a value that changes with the chunkservers, their hosts and racks, and the rules of the classes. */

@@ -213,6 +213,9 @@ final class HostLossIT {
             site.write(40);
             isExposed = site.mostUnreadable() > 0 && answers.getLast().answer() != Answer.YES;
             site.settle();
+            for (int wait = 0; wait < 10 && site.sample().chunks().endangeredChunks() > 0; wait++) {
+                site.settle(); // A class may add the second copy later, and MooseFS 3 orders it only once a second.
+            }
             isExposed |= site.mostUnreadable() > 0;
         }
         if (site.chunkCount() == 0) {

@@ -218,6 +218,20 @@ final class HostLossJudgeTest {
         assertThat(kinds("x.x x -")).containsExactly(Kind.PENDING);
     }
 
+    @ParameterizedTest
+    @CsvSource({"3, true", "4, false"})
+    void archivingWithFewerCopiesNeedsNewEvidenceOnlyInMooseFs3(int major, boolean needsEvidence) {
+        master = new MooseVersion(major, 59, 2);
+        var keep = new State(Classes.rule("A,B,B"), 100, 0, 0);
+        var archive = Classes.rule("A,B");
+        storageClass = Optional.of(new StorageClass("c", true, keep.rule(), List.of(keep, new State(archive, 1, 0, 0))));
+        assertThat(afterCensus("A.A B.B", CLEAN).obstacles()).isEmpty();
+
+        storageClass = Optional.of(new StorageClass("c", true, keep.rule(), List.of(keep, new State(archive, 2, 0, 0))));
+
+        assertThat(kinds("A.A B.B").contains(Kind.PENDING)).isEqualTo(needsEvidence);
+    }
+
     @Test
     void lostThirdCopyAndCopyInTransitNeedEvidence() {
         var rule = Classes.rule("3*");
