@@ -38,6 +38,12 @@ public final class ChangelogStream implements AutoCloseable {
     private static final Duration READ_TIMEOUT = Duration.ofMillis(200);
 
     private static final long RECONNECT_MILLIS = 50;
+
+    /** A new leader confirms nothing until a standby has connected, so a new stream first tries more often. */
+    private static final long FIRST_RECONNECT_MILLIS = 10;
+
+    private static final int FIRST_ATTEMPTS = 30;
+
     /** Bounds memory use. Writing a batch of this size costs little more than writing a few entries. */
     private static final int MAX_BATCH_ENTRIES = 1_000;
 
@@ -296,7 +302,7 @@ public final class ChangelogStream implements AutoCloseable {
 
     private void run() {
         String lastFailure = "";
-        while (running) {
+        for (long attempt = 0; running; attempt++) {
             try (MetaloggerClient connection = connect()) {
                 client = Optional.of(connection);
                 follow(connection);
@@ -327,7 +333,7 @@ public final class ChangelogStream implements AutoCloseable {
                 barriers.clear();
                 notifyConnected(false);
             }
-            sleepBeforeReconnecting();
+            sleepBeforeReconnecting(attempt < FIRST_ATTEMPTS ? FIRST_RECONNECT_MILLIS : RECONNECT_MILLIS);
         }
     }
 
@@ -389,9 +395,9 @@ public final class ChangelogStream implements AutoCloseable {
      * Waits briefly before the next attempt. There is no notification when mfsmaster listens again, and frequent
      * attempts are cheap on a local network.
      */
-    private void sleepBeforeReconnecting() {
+    private void sleepBeforeReconnecting(long millis) {
         try {
-            closed.get(RECONNECT_MILLIS, TimeUnit.MILLISECONDS);
+            closed.get(millis, TimeUnit.MILLISECONDS);
         } catch (TimeoutException _) {
             // The stream is still open.
         } catch (InterruptedException e) {
