@@ -224,10 +224,12 @@ final class HostLossJudgeTest {
         master = new MooseVersion(major, 59, 2);
         var keep = new State(Classes.rule("A,B,B"), 100, 0, 0);
         var archive = Classes.rule("A,B");
-        storageClass = Optional.of(new StorageClass("c", true, keep.rule(), List.of(keep, new State(archive, 1, 0, 0))));
+        storageClass =
+                Optional.of(new StorageClass("c", true, keep.rule(), List.of(keep, new State(archive, 1, 0, 0))));
         assertThat(afterCensus("A.A B.B", CLEAN).obstacles()).isEmpty();
 
-        storageClass = Optional.of(new StorageClass("c", true, keep.rule(), List.of(keep, new State(archive, 2, 0, 0))));
+        storageClass =
+                Optional.of(new StorageClass("c", true, keep.rule(), List.of(keep, new State(archive, 2, 0, 0))));
 
         assertThat(kinds("A.A B.B").contains(Kind.PENDING)).isEqualTo(needsEvidence);
     }
