@@ -1,5 +1,6 @@
 package org.mfsha.core.election;
 
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,7 @@ import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Generation;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.core.protocol.ReplicaStatus.Doubt;
 
@@ -57,8 +59,11 @@ final class TakeoverProof {
 
     Result result() {
         long served = logs.history().epoch();
-        if (served == 0 || Generation.of(served) < Generation.of(campaign.latestEpoch())) {
-            return new Result.Sufficient(false); // No client was served, or the operator has forced a new cluster.
+        if (served == 0) {
+            return resultOfFirstStart();
+        }
+        if (Generation.of(served) < Generation.of(campaign.latestEpoch())) {
+            return new Result.Sufficient(false); // The operator has forced a new cluster.
         }
         List<NodeId> members = members();
         List<NodeId> intact = members.stream().filter(this::isIntact).toList();
@@ -79,6 +84,24 @@ final class TakeoverProof {
                         && possible.stream().allMatch(node -> hasLostOnlyUnsyncedEntries(node) || isBeyondDoubt(node))
                 ? new Result.Sufficient(false)
                 : new Result.Missing(describeLoss(members) + describeRemedy(possible));
+    }
+
+    /**
+     * No leader has served yet, but the imported metadata has changes that an unmanaged mfsmaster confirmed. If a node
+     * was elected with a later version of it, an older copy must not start the cluster.
+     */
+    private Result resultOfFirstStart() {
+        long version =
+                reports.getOrDefault(electorate.self(), ReplicaStatus.EMPTY).position().version();
+        return campaign.receivedPromises().stream()
+                .map(Promise::accepted)
+                .max(Comparator.comparingLong(Lineage::epoch))
+                .flatMap(Lineage::latestLogStart)
+                .filter(start -> start.firstVersion() > version)
+                .<Result>map(start -> new Result.Missing("node " + start.leader() + " was elected with version "
+                        + start.firstVersion() + " of the metadata, but this node is at version " + version
+                        + "; bring back " + start.leader()))
+                .orElse(new Result.Sufficient(false));
     }
 
     /**

@@ -44,6 +44,7 @@ final class ClusterSimulationTest {
                         seeds(Kind.EXTERNAL, "seeds-that-once-failed-external.txt"),
                         Stream.of(
                                 Arguments.of(Kind.SYNCHRONOUS, 1_039L), // A notice expired without a wake-up.
+                                Arguments.of(Kind.SYNCHRONOUS, 123_956_662_600_081L), // An older import started.
                                 Arguments.of(Kind.CHANGING, 386L), // Futile votes kept a suspended leader waiting.
                                 Arguments.of(Kind.CHANGING, 89_909_846_757_717L), // A removed node blocked the leader.
                                 Arguments.of(Kind.SYNCHRONOUS, 89_909_846_757_743L))) // A forced first election.
