@@ -79,8 +79,8 @@ final class TakeoverProof {
                 members.stream().filter(electorate.candidates()::contains).toList();
         List<NodeId> possible = mayHaveUnknownMembers() ? electorate.candidates() : remaining;
         // If every member has lost power and reported, no better log can appear.
-        return !remaining.isEmpty()
-                        && remaining.stream().allMatch(this::hasLostOnlyUnsyncedEntries)
+        return remaining.stream().anyMatch(this::hasLostOnlyUnsyncedEntries)
+                        && remaining.stream().allMatch(node -> hasLostOnlyUnsyncedEntries(node) || hasNoLog(node))
                         && possible.stream().allMatch(node -> hasLostOnlyUnsyncedEntries(node) || isBeyondDoubt(node))
                 ? new Result.Sufficient(false)
                 : new Result.Missing(describeLoss(members) + describeRemedy(possible));
@@ -91,8 +91,9 @@ final class TakeoverProof {
      * was elected with a later version of it, an older copy must not start the cluster.
      */
     private Result resultOfFirstStart() {
-        long version =
-                reports.getOrDefault(electorate.self(), ReplicaStatus.EMPTY).position().version();
+        long version = reports.getOrDefault(electorate.self(), ReplicaStatus.EMPTY)
+                .position()
+                .version();
         return campaign.receivedPromises().stream()
                 .map(Promise::accepted)
                 .max(Comparator.comparingLong(Lineage::epoch))
@@ -170,6 +171,14 @@ final class TakeoverProof {
                 .filter(doubt -> doubt == Doubt.POWER_FAILURE || !isSynchronous())
                 .filter(doubt -> doubt != Doubt.SERVING)
                 .isPresent();
+    }
+
+    /** With asynchronous replication, a member can lose its whole new replica in a power failure. */
+    private boolean hasNoLog(NodeId member) {
+        return !isSynchronous()
+                && Optional.ofNullable(reports.get(member))
+                        .filter(status -> !status.hasData())
+                        .isPresent();
     }
 
     private boolean isBeyondDoubt(NodeId node) {

@@ -35,11 +35,11 @@ final class TakeoverEligibilityTest {
 
     /**
      * This happens at the first start, if both candidates have metadata and mfsmaster fails to start on the one with
-     * the longer log.
+     * the longer log, which has grown since its election.
      */
     @Test
     void keepsFetchingFromNodeWithLongerLogWhileThatNodeCampaigns() {
-        Lineage first = lineage(record(1, A, 101));
+        Lineage first = lineage(record(1, A, 51));
         ScriptedNode b = new ScriptedNode(B, new VoterState(1, first))
                 .on(new Event.LocalStatusChanged(hot(0, 51)))
                 .receive(A, new Message.Resign(new Resignation(1, A, new Position(0, 101), Optional.empty(), false)));

@@ -185,7 +185,11 @@ final class Simulation {
 
     /** Returns whether the last leader has lost power, and a standby's agent has crashed, so that neither is proof. */
     private boolean hasCrashedStandbyOfColdLeader() {
-        return election.synchronousMode() != SynchronousStandbys.Mode.OFF
+        // Voters that have lost the set must assume synchronous replication.
+        boolean lacksSet = nodes().stream()
+                .flatMap(node -> node.view().stream())
+                .anyMatch(view -> !view.inSync().isIssued());
+        return (election.synchronousMode() != SynchronousStandbys.Mode.OFF || lacksSet)
                 && leader().isEmpty()
                 && nodes().stream().anyMatch(node -> hasDoubt(node, Doubt.AGENT_CRASH))
                 && nodes().stream()
