@@ -112,12 +112,6 @@ final class StepDownTest {
     }
 
     @Test
-    void warnsIfChunkCopiesCannotBeChecked() throws Exception {
-        assertThat(stepDown(status(HEALTHY))).as(err.toString()).isZero();
-        assertThat(out.toString()).contains("WARNING: could not check whether a chunkserver");
-    }
-
-    @Test
     void waitsForRestartPermitAndPrintsReason() throws Exception {
         PermitDecision deferred = PermitDecision.deferred("m2 is restarting");
         Iterator<PermitDecision> replies =

@@ -99,7 +99,11 @@ class SmallSiteLabTest {
             site.outdateCopiesOfStandby("images");
             String leader = cluster.leader().node();
             lab.kill(leader, new ProcessSelector.Named("mfschunkserver"));
-            cluster.awaitProblem("w1", "chunks-missing", IMAGES * CHUNKS + " chunks", "restore them", "mfsfilerepair");
+            cluster.awaitProblem("w1", "chunks-missing", "restore them", "mfsfilerepair");
+            // MooseFS may have replaced a few outdated copies before the kill.
+            var counts = lab.queryMaster(Cluster.TIMEOUT, MasterProbe::chunkProgress);
+            assertThat(counts.missingChunks() + counts.endangeredChunks()).isEqualTo(IMAGES * CHUNKS);
+            cluster.awaitProblem("w1", "chunks-missing", counts.missingChunks() + " chunks");
             assertThat(cluster.mfsha("w1", "status").output()).contains("Redundant:  NO", "CRITICAL");
 
             var absent = new InetSocketAddress(lab.host(leader).address(), ChunkserverList.DEFAULT_PORT);

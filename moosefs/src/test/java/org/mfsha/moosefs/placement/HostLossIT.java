@@ -217,6 +217,9 @@ final class HostLossIT {
                 site.settle(); // A class may add the second copy later, and MooseFS 3 orders it only once a second.
             }
             isExposed |= site.mostUnreadable() > 0;
+            if (isExposed && site.sample().sharedHosts().isEmpty()) {
+                answers = site.judge(); // With one chunkserver on each host, it describes only the existing chunks.
+            }
         }
         if (site.chunkCount() == 0) {
             return; // No chunkserver can take a chunk of this class.
