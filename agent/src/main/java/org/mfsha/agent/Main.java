@@ -4,7 +4,7 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import org.mfsha.agent.cli.Cli;
-import org.mfsha.agent.runtime.DaemonProcess;
+import org.mfsha.agent.control.Daemon;
 
 /** Entry point of the {@code mfsha} executable. */
 public final class Main {
@@ -15,7 +15,7 @@ public final class Main {
         // Not the locale's encoding, which is ASCII under cron and would turn parts of a path into question marks.
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
-        System.exit(Cli.run(new DaemonProcess(), out, err, arguments));
+        System.exit(Cli.run(config -> Daemon.installed().run(config), out, err, arguments));
     }
 
     /**

@@ -2,7 +2,9 @@ package org.mfsha.agent.cli;
 
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
+import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.crypto.KeyException;
 import org.mfsha.agent.status.ProgramVersion;
@@ -63,9 +65,10 @@ public final class Cli {
     /**
      * Runs the command given by the arguments.
      *
+     * @param daemon runs the agent for {@code mfsha run}, and returns its exit status
      * @return the exit status, see {@link ExitStatus}
      */
-    public static int run(Daemon daemon, PrintWriter out, PrintWriter err, String... arguments) {
+    public static int run(ToIntFunction<Config> daemon, PrintWriter out, PrintWriter err, String... arguments) {
         if (arguments.length > 0 && arguments[0].equals("help")) {
             return run(
                     daemon,
@@ -102,7 +105,7 @@ public final class Cli {
     }
 
     /** Returns the command line model with all subcommands registered, for generating the manual pages. */
-    public static CommandLine withAllCommands(Daemon daemon) {
+    public static CommandLine withAllCommands(ToIntFunction<Config> daemon) {
         return commandLine(commands(daemon));
     }
 
@@ -115,7 +118,7 @@ public final class Cli {
     /** A command with its heading and summary in the top-level help. */
     private record Entry(String group, Object command, String summary) {}
 
-    private static List<Entry> entries(Daemon daemon) {
+    private static List<Entry> entries(ToIntFunction<Config> daemon) {
         return List.of(
                 new Entry("Setup", new InitCommand(), "set up a new cluster"),
                 new Entry("Setup", new InviteCommand(), "print a token with which another host joins"),
@@ -150,14 +153,14 @@ public final class Cli {
                 new Entry("Recovery", new ForceNewClusterCommand(), "continue after the quorum is lost"));
     }
 
-    private static List<Object> commands(Daemon daemon) {
+    private static List<Object> commands(ToIntFunction<Config> daemon) {
         return Stream.concat(
                         entries(daemon).stream().map(Entry::command),
-                        Stream.of(new WarmUpCommand(daemon), new SetupSessionCommand()))
+                        Stream.of(new WarmUpCommand(), new SetupSessionCommand()))
                 .toList();
     }
 
-    private static String commandList(Daemon daemon) {
+    private static String commandList(ToIntFunction<Config> daemon) {
         var text = new StringBuilder();
         String group = "";
         for (Entry entry : entries(daemon)) {

@@ -1,5 +1,6 @@
 package org.mfsha.agent.cli;
 
+import java.util.function.ToIntFunction;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
@@ -10,12 +11,12 @@ import picocli.CommandLine.Mixin;
         name = "run",
         description = "Run this node's agent in the foreground. Normally systemd runs this command as mfsha.service.")
 final class RunCommand extends BaseCommand {
-    private final Daemon daemon;
+    private final ToIntFunction<Config> daemon;
 
     @Mixin
     private AgentOptions agentOptions;
 
-    RunCommand(Daemon daemon) {
+    RunCommand(ToIntFunction<Config> daemon) {
         this.daemon = daemon;
     }
 
@@ -24,6 +25,6 @@ final class RunCommand extends BaseCommand {
         Config config = new ConfigReader().read(agentOptions.configFile());
         config.warnings().forEach(warning -> spec.commandLine().getErr().println("mfsha: warning: " + warning));
         spec.commandLine().getErr().flush();
-        return daemon.run(config);
+        return daemon.applyAsInt(config);
     }
 }

@@ -186,7 +186,8 @@ public final class ReplicaController
                 lifecycle,
                 thread,
                 standbyController,
-                leaderController);
+                leaderController.lease(),
+                leaderController.reservations());
         this.rollback = new Rollback(
                 lifecycle,
                 thread,

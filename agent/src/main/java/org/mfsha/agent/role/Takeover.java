@@ -100,7 +100,8 @@ public final class Takeover {
             ReplicaLifecycle lifecycle,
             ReplicaThread thread,
             StandbyController standbyController,
-            LeaderController leader) {
+            MasterLease lease,
+            ReservationTransfer reservations) {
         this.config = config;
         this.host = host;
         this.cluster = cluster;
@@ -109,8 +110,8 @@ public final class Takeover {
         this.lifecycle = lifecycle;
         this.thread = thread;
         this.standbyController = standbyController;
-        this.lease = leader.lease();
-        this.reservations = leader.reservations();
+        this.lease = lease;
+        this.reservations = reservations;
         this.absentMounts = new AbsentMountsTransfer(
                 cluster.members(),
                 cluster.view(),

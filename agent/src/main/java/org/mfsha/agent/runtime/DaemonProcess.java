@@ -3,16 +3,21 @@ package org.mfsha.agent.runtime;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.mfsha.agent.admin.doctor.KernelCheck;
 import org.mfsha.agent.admin.doctor.MasterConfigCheck;
-import org.mfsha.agent.cli.Daemon;
 import org.mfsha.agent.cli.ExitStatus;
+import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
+import org.mfsha.agent.control.Daemon;
+import org.mfsha.agent.crypto.KeyException;
+import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.Severity;
 import org.mfsha.agent.workers.SharedThreads;
@@ -83,7 +88,22 @@ public final class DaemonProcess implements Daemon {
     }
 
     @Override
-    public void warmUp() throws IOException {
+    public void cleanUp(Config config, boolean keepAddress) throws IOException, InterruptedException {
+        var launcher = new MasterLauncher(
+                config,
+                config.local().dataPath().resolve("run"),
+                () -> keepAddress,
+                MasterLauncher.Kernel.ofThisHost());
+        launcher.awaitOrphanExit();
+        launcher.removeStaleVirtualIp();
+        // Opening replaces the firewall and routing rules of an agent that has crashed, and closing deletes them.
+        VirtualIp.open(config.virtualIps(), config.master().ports(), new KnownConnections())
+                .close();
+    }
+
+    @Override
+    public void warmUp(Path keyFile) throws IOException, InterruptedException, KeyException {
+        NetworkWarmup.run(keyFile);
         runWarmup(TRAINING_ELECTIONS);
     }
 

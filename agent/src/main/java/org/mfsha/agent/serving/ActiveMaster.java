@@ -269,7 +269,12 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
                 new Entry("wake-chunkservers", Kind.OPTIONAL, wakeup),
                 new Entry("lost-replies", Kind.VIRTUAL, replies),
                 new Entry("reverted-chunks", Kind.BACKGROUND, reverted),
-                new Entry("proxy-protection", Kind.VIRTUAL, ProtectionWatch.of(recovery::obstacle, context.stepDown())),
+                new Entry(
+                        "proxy-protection",
+                        Kind.VIRTUAL,
+                        ProtectionWatch.of(
+                                () -> recovery.obstacle().map(reason -> new ProtectionWatch.Failure(reason, true)),
+                                context.stepDown())),
                 new Entry("sync-replication", Kind.ESSENTIAL, standbys)));
         return tasks;
     }

@@ -386,7 +386,7 @@ final class ArchitectureTest {
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.runtime.LocalChunkserver")
                 .and()
                 // Polls until its own server listens, which no other caller waits for.
-                .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.WarmUpCommand")
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.runtime.NetworkWarmup")
                 .and()
                 // Polls an overloaded chunkserver, which does not announce when it has time again.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.serving.promotion.ChunkOperationResolver")

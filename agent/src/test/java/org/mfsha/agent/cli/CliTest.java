@@ -14,6 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.ToIntFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -61,7 +62,7 @@ final class CliTest {
     }
 
     private int run(String... arguments) {
-        Daemon daemon = parsed -> {
+        ToIntFunction<Config> daemon = parsed -> {
             started.add(parsed);
             return ExitStatus.OK;
         };

@@ -153,7 +153,7 @@ public final class ConfigSync {
 
     /** Returns the degradation of a node whose mfsmaster warns about the configuration. Does not block. */
     public Optional<Problem> warning() {
-        return ReadinessRules.configWarning(cluster.members().cluster().self().name(), state.warnings());
+        return SettingsRules.configWarning(cluster.members().cluster().self().name(), state.warnings());
     }
 
     /** Returns whether the operator's files currently differ from the active configuration. */
@@ -523,7 +523,7 @@ public final class ConfigSync {
                 validated = true;
                 state = new State(
                         state.version(), config.digest(), SharedConfig.digest(used.describe(config)), warnings);
-                problems = ReadinessRules.configProblems(edited, used, resolved);
+                problems = SettingsRules.configProblems(edited, used, resolved);
             }
         }
     }

@@ -21,6 +21,7 @@ import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemRegistry;
 import org.mfsha.agent.status.ProblemSource;
 import org.mfsha.agent.storage.FinalPositionFile;
+import org.mfsha.agent.storage.VersionFiles;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
@@ -72,9 +73,9 @@ public final class ReadinessMonitor implements AutoCloseable {
                 cluster,
                 chunkservers,
                 () -> paths.filter(ClientPathMonitor::wasUnreachable).isPresent());
-        this.versionFile = config().local().dataPath().resolve(SettingsSync.KNOWN_VERSION_FILE);
+        this.versionFile = config().local().dataPath().resolve(VersionFiles.MOOSEFS_CONFIG);
         this.finalPosition = new FinalPositionFile(config().local().dataPath()).read();
-        this.persistedVersion = SettingsSync.readVersion(versionFile);
+        this.persistedVersion = VersionFiles.read(versionFile);
         cluster.health().configVersionExists(Math.max(persistedVersion, settings.version()));
         registry.register(settings::problems);
         registry.registerSingle(leaderProbe::problem);

@@ -23,6 +23,7 @@ import org.mfsha.agent.requests.Requester;
 import org.mfsha.agent.requests.Requests;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.storage.VersionFiles;
 import org.mfsha.moosefs.files.DurableFile;
 
 /**
@@ -32,9 +33,6 @@ import org.mfsha.moosefs.files.DurableFile;
  * operator or by a configuration management tool stays in effect. Thread-safe.
  */
 public final class SettingsSync {
-    static final String KNOWN_VERSION_FILE = "moosefs-config-version";
-    private static final String INSTALLED_VERSION_FILE = "settings-version";
-
     private final Members members;
     private final HealthTable health;
     private final Consumer<Config> reconfigure;
@@ -58,23 +56,9 @@ public final class SettingsSync {
         this.requests = new ConfigRequests(members, health, requester);
         this.reconfigure = reconfigure;
         this.file = config.source().file();
-        this.versionFile = config.local().dataPath().resolve(INSTALLED_VERSION_FILE);
-        this.version = readVersion(versionFile);
+        this.versionFile = config.local().dataPath().resolve(VersionFiles.SETTINGS);
+        this.version = VersionFiles.read(versionFile);
         this.current = SharedSettings.of(config);
-    }
-
-    /** Fails if a file in DATA_PATH that stores a version of the configuration is damaged. */
-    public static void checkVersionFiles(Path dataPath) throws IOException {
-        readVersion(dataPath.resolve(INSTALLED_VERSION_FILE));
-        readVersion(dataPath.resolve(KNOWN_VERSION_FILE));
-    }
-
-    static long readVersion(Path path) throws IOException {
-        try {
-            return Long.parseLong(DurableFile.read(path).orElse(List.of("0")).getFirst());
-        } catch (NumberFormatException e) {
-            throw new IOException(path + " does not contain a number; delete it", e);
-        }
     }
 
     long version() {
@@ -163,7 +147,7 @@ public final class SettingsSync {
         Map<String, Map<String, String>> ofPeers = new TreeMap<>(health.settings());
         ofPeers.remove(self.name());
         List<Problem> problems =
-                new ArrayList<>(ReadinessRules.settingsMismatches(self.name(), running.summary(self.kind()), ofPeers));
+                new ArrayList<>(SettingsRules.settingsMismatches(self.name(), running.summary(self.kind()), ofPeers));
         current.changesSince(running)
                 .forEach(change -> problems.add(ProblemId.CONFIG_NOT_APPLIED.local(
                         "a setting is not in effect yet: " + change,

@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.mfsha.agent.admin.doctor.KernelCheck;
 import org.mfsha.agent.admin.operations.Maintenance;
-import org.mfsha.agent.admin.readiness.SettingsSync;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
@@ -19,6 +18,7 @@ import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.agent.storage.ElectionSettingsFile;
 import org.mfsha.agent.storage.IncarnationNumber;
 import org.mfsha.agent.storage.RejectedEntries;
+import org.mfsha.agent.storage.VersionFiles;
 import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.protocol.Action.VoterState;
@@ -59,7 +59,7 @@ public final class StartCheck {
         }
         attempt(() -> IncarnationNumber.last(dataPath));
         attempt(this::checkVoter);
-        attempt(() -> SettingsSync.checkVersionFiles(dataPath));
+        attempt(() -> VersionFiles.check(dataPath));
     }
 
     private void checkVoter() throws IOException {

@@ -7,14 +7,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.VirtualIpConfig;
-import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.control.Daemon;
 import org.mfsha.agent.master.MasterProcess;
-import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.Processes;
 import org.mfsha.linux.net.ArpSocket;
 import org.mfsha.linux.net.TcpConnections;
@@ -95,16 +93,7 @@ final class RealLeavingHost implements LeavingHost {
 
     @Override
     public void cleanUpAfterAgent(boolean keepAddress) throws IOException, InterruptedException {
-        var launcher = new MasterLauncher(
-                config,
-                config.local().dataPath().resolve("run"),
-                () -> keepAddress,
-                MasterLauncher.Kernel.ofThisHost());
-        launcher.awaitOrphanExit();
-        launcher.removeStaleVirtualIp();
-        // Opening replaces the firewall and routing rules of an agent that has crashed, and closing deletes them.
-        VirtualIp.open(config.virtualIps(), config.master().ports(), new KnownConnections())
-                .close();
+        Daemon.installed().cleanUp(config, keepAddress);
     }
 
     @Override

@@ -15,7 +15,6 @@ import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.ChangelogStream;
 import org.mfsha.agent.master.standby.ReplicaLog;
 import org.mfsha.agent.replication.state.FollowedLeader;
-import org.mfsha.agent.serving.promotion.Adoption;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.KnownLeader;
@@ -32,7 +31,7 @@ import org.mfsha.moosefs.wire.Route;
  * Replicates changelog entries into a log from one leader, or from the unmanaged mfsmaster before the first leader
  * is elected, until the stream is closed.
  */
-public final class ReplicationStream implements Adoption.ReplicationSource {
+public final class ReplicationStream implements ReplicationSource {
     private static final Logger LOG = System.getLogger(ReplicationStream.class.getName());
 
     /** The time for which entries are batched under load, and thus the maximum lag that batching adds. */

@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.master.MasterProcess;
-import org.mfsha.agent.master.standby.ChangelogStream;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.replication.stream.ReplicationSource;
 import org.mfsha.agent.serving.changelog.Salvage;
 import org.mfsha.agent.serving.tasks.RetryUntilDone;
 import org.mfsha.agent.serving.vip.VirtualIp;
@@ -58,16 +58,6 @@ public final class Adoption {
         public LostTail lostTail() {
             return drained ? LostTail.NONE : LostTail.of(0, UNWRITTEN_PERIOD);
         }
-    }
-
-    /** The replication stream from the unmanaged mfsmaster to the standby. */
-    public interface ReplicationSource extends AutoCloseable {
-        /** Waits until mfsmaster has no more entries to send; see {@link ChangelogStream#drain}. */
-        long drain(long deadlineNanos) throws IOException, InterruptedException;
-
-        /** Stops the stream. No entry reaches the standby after this returns. */
-        @Override
-        void close();
     }
 
     /**

@@ -27,7 +27,6 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.messages.ClientConnection;
-import org.mfsha.agent.serving.health.ProtectionWatch;
 import org.mfsha.agent.serving.vip.MasterConnections;
 import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.agent.status.AppendOutcome;
@@ -439,10 +438,8 @@ public final class Recovery implements AutoCloseable {
     }
 
     /** Returns why the proxy cannot admit clients at the moment. It keeps trying. */
-    public Optional<ProtectionWatch.Failure> obstacle() {
-        return running.flatMap(Running::loop)
-                .flatMap(loop -> loop.obstacle(BootClock.nanos()))
-                .map(reason -> new ProtectionWatch.Failure(reason, true));
+    public Optional<String> obstacle() {
+        return running.flatMap(Running::loop).flatMap(loop -> loop.obstacle(BootClock.nanos()));
     }
 
     /** Closes the channel if no loop owns it. Clients keep waiting. */

@@ -4,16 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.cluster.ClockRules;
-import org.mfsha.agent.master.ExportAccounts;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.ClockOffsets;
 
@@ -42,20 +38,6 @@ final class ReadinessRulesTest {
 
     private static ClockOffsets offset(long seconds) {
         return new ClockOffsets(Map.of(new NodeId("m1"), seconds * 1_000), Optional.empty());
-    }
-
-    @Test
-    void distinguishesUnresolvedAccountFromOneWithOtherIds() {
-        var used = ExportAccounts.decode(List.of("account USER 1:1 web"));
-        var changed = ExportAccounts.decode(List.of("account USER 2:2 web"));
-
-        assertThat(ReadinessRules.configProblems(List.of(), used, used)).isEmpty();
-        assertThat(ReadinessRules.configProblems(List.of(), used, ExportAccounts.NONE))
-                .map(Problem::id)
-                .containsExactly(ProblemId.ACCOUNT_UNRESOLVED);
-        assertThat(ReadinessRules.configProblems(List.of(), used, changed))
-                .map(Problem::id)
-                .containsExactly(ProblemId.CONFIG_NOT_APPLIED);
     }
 
     @ParameterizedTest

@@ -2,13 +2,12 @@ package org.mfsha.agent.admin.requirements;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.cli.Cli;
+import org.mfsha.agent.crypto.KeyFile;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.storage.IncarnationNumber;
@@ -19,8 +18,7 @@ final class StartMonitorTest {
     @Test
     void reportsLostVoterStateFromTheSecondCheckUntilItIsBack(@TempDir Path directory) throws Exception {
         Path key = directory.resolve("mfsha.key");
-        var output = new PrintWriter(new StringWriter());
-        assertThat(Cli.run(_ -> 0, output, output, "keygen", key.toString())).isZero();
+        KeyFile.create(key, new SecureRandom());
         var monitor =
                 new StartMonitor(Files.writeString(directory.resolve("mfsha.cfg"), """
                 NODE_NAME = w1

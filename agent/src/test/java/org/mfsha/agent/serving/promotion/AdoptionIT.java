@@ -24,6 +24,7 @@ import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.PrivateHost;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.replication.stream.ReplicationSource;
 import org.mfsha.agent.serving.sync.SyncReplication;
 import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.agent.serving.vip.MasterListeners;
@@ -220,7 +221,7 @@ final class AdoptionIT {
      * Reads entries on the calling thread, because the threads of the agent's changelog stream would run outside the
      * host's namespace.
      */
-    private static final class CallerThreadSource implements Adoption.ReplicationSource {
+    private static final class CallerThreadSource implements ReplicationSource {
         private final Standby standby;
         private final MetaloggerClient client;
 

@@ -1,4 +1,4 @@
-package org.mfsha.agent.cli;
+package org.mfsha.agent.runtime;
 
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
@@ -14,7 +14,7 @@ import org.mfsha.agent.crypto.KeyRing;
 import org.mfsha.agent.transport.RecordingProxy;
 import org.mfsha.agent.transport.StreamLimits;
 
-final class WarmUpCommandTest {
+final class NetworkWarmupTest {
     private final List<RecordingProxy> proxies = new ArrayList<>();
 
     @AfterEach
@@ -28,7 +28,7 @@ final class WarmUpCommandTest {
     void succeedsIfHandshakeTakesLongerThanBetweenAgents() {
         KeyRing key = KeyRing.of(new ClusterKey(new byte[32]));
 
-        assertThatNoException().isThrownBy(() -> WarmUpCommand.exchangeStream(key, this::stalled));
+        assertThatNoException().isThrownBy(() -> NetworkWarmup.exchangeStream(key, this::stalled));
     }
 
     private InetSocketAddress stalled(InetSocketAddress server) {
