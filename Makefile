@@ -10,7 +10,7 @@ MVN       := scripts/mvn -B
 HOME_DIR  := build/mfsha
 COMPRESSION ?= xz
 DEB       := build/packages/$(COMPRESSION)
-MODULES   := core moosefs linux agent lab
+MODULES   := core moosefs linux node agent cli lab
 SOURCES   := $(shell find $(MODULES) -path '*/src/main/*' -type f 2>/dev/null) \
              pom.xml $(MODULES:%=%/pom.xml) packaging/mfsha.cfg.dist
 # Evaluated when a recipe runs, because the setup target may have installed the JDK in the same invocation.
@@ -67,7 +67,7 @@ sanitize: ## Test the interposer and the replication library with AddressSanitiz
 fuzz: setup build ## Fuzz all parsers briefly, or for longer with FUZZ_ARGS='--seconds 1200 --save'
 	@scripts/setup --analysis
 	@$(MAKE) --no-print-directory -s -j 2 -C native fuzzers
-	@$(JAVA_ENV) $(MVN) -pl agent -am package -DskipTests dependency:copy@fuzzers >build/fuzzers/build.log 2>&1 \
+	@$(JAVA_ENV) $(MVN) -pl cli -am package -DskipTests dependency:copy@fuzzers >build/fuzzers/build.log 2>&1 \
 	    || { grep ERROR build/fuzzers/build.log | head -40 >&2; exit 1; }
 	@scripts/fuzz $(FUZZ_ARGS)
 
@@ -156,7 +156,7 @@ release: setup ## Build the packages of the current commit from scratch, with ch
 	    "which receive no security updates; set JAVA_HOME to Temurin" >&2; exit 1; }
 	@rm -rf $(HOME_DIR) build/native $(MODULES:%=%/target)
 	@$(MAKE) --no-print-directory packages COMPRESSION=xz
-	@$(JAVA_ENV) $(MVN) -pl agent -am package cyclonedx:makeBom -Dmaven.test.skip=true >build/sbom.log 2>&1 \
+	@$(JAVA_ENV) $(MVN) -pl cli -am package cyclonedx:makeBom -Dmaven.test.skip=true >build/sbom.log 2>&1 \
 	    || { grep ERROR build/sbom.log | head -40 >&2; exit 1; }
 	@packaging/release
 
@@ -209,7 +209,7 @@ $(HOME_DIR)/mfsha.aot: $(HOME_DIR)/classpath bin/mfsha
 	    || { cat build/aot.log >&2; echo "make: could not create the AOT cache; mfsha will start more slowly" >&2; }
 
 $(DEB): $(HOME_DIR)/classpath bin/mfsha $(wildcard native/*/*) $(wildcard *.md) $(shell find docs packaging -type f) \
-        $(wildcard agent/src/test/java/org/mfsha/agent/cli/manual/*)
+        $(wildcard cli/src/test/java/org/mfsha/cli/manual/*)
 	@echo "make: packaging"
 	@COMPRESSION=$(COMPRESSION) packaging/build deb
 	@touch $@

@@ -21,7 +21,9 @@
     <module>core</module>
     <module>moosefs</module>
     <module>linux</module>
+    <module>node</module>
     <module>agent</module>
+    <module>cli</module>
     <module>lab</module>
   </modules>
 
@@ -73,6 +75,16 @@
       <dependency>
         <groupId>org.mfsha</groupId>
         <artifactId>mfsha-linux</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.mfsha</groupId>
+        <artifactId>mfsha-node</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.mfsha</groupId>
+        <artifactId>mfsha-agent</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

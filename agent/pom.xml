@@ -12,23 +12,7 @@
 
   <artifactId>mfsha-agent</artifactId>
   <name>mfsha-agent</name>
-  <description>The agent and its command-line interface</description>
-
-  <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-      </resource>
-      <!-- The template from which `mfsha init` generates the configuration file. -->
-      <resource>
-        <directory>../packaging</directory>
-        <includes>
-          <include>mfsha.cfg.dist</include>
-        </includes>
-        <targetPath>org/mfsha/agent/config</targetPath>
-      </resource>
-    </resources>
-  </build>
+  <description>The daemon</description>
 
   <properties>
     <mfsha.coverage.lines>0.71</mfsha.coverage.lines>
@@ -49,8 +33,8 @@
       <artifactId>mfsha-linux</artifactId>
     </dependency>
     <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
+      <groupId>org.mfsha</groupId>
+      <artifactId>mfsha-node</artifactId>
     </dependency>
     <dependency>
       <groupId>tools.jackson.core</groupId>
@@ -61,14 +45,50 @@
       <artifactId>jackson-dataformat-cbor</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <!-- Tests use the fixtures of the modules below them, which a build without tests does not have. -->
+    <profile>
+      <id>fixtures</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>org.mfsha</groupId>
+          <artifactId>mfsha-node</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>test-jar</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${project.build.directory}/fixtures</outputDirectory>
+                  <includes>
+                    <include>org/**</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -4,7 +4,7 @@
  *
  * main.c     commands, options, output and exit status
  * config.c   finds the control socket in the same way as ConfigReader.readControlSocket
- * control.c  sends one request and reads the reply (package org.mfsha.agent.control)
+ * control.c  sends one request and reads the reply (package org.mfsha.node.control)
  *
  * Every buffer has a fixed size and every wait has a timeout. Any failure ends the program with an error message.
  */
@@ -15,7 +15,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-/* The values match org.mfsha.agent.cli.ExitStatus. */
+/* The values match org.mfsha.node.control.ExitStatus. */
 enum exit_status { OK = 0, FAILED = 1, USAGE = 2, UNREACHABLE = 3, CONFIGURATION = 4 };
 
 /* The agent's reply to a request. */

@@ -144,7 +144,7 @@ def home_with_hook_client(directory, emulator):
 
 def native_jobs():
     """Tests the C programs as built for arm64, and with sanitizers. `make demo-arm64` also uses an arm64 kernel."""
-    hook_client = "org.mfsha.agent.control.HookClientIT"
+    hook_client = "org.mfsha.node.control.HookClientIT"
     if EMULATES_ARM64:
         command = ["make", "-s", "-C", "native", *ARM64, "test"]
         yield Job("components", "native tests on arm64", command, has_reports=False)

@@ -3,8 +3,7 @@
  * package only groups its subpackages:
  *
  * <ul>
- *   <li>{@link org.mfsha.agent.backup.archive}: archives checkpoints and changelog entries, and restores earlier
- *       versions of the metadata.
+ *   <li>{@link org.mfsha.agent.backup.archive}: archives checkpoints and changelog entries.
  *   <li>{@link org.mfsha.agent.backup.verify}: verifies that a standby's replica matches the leader's metadata.
  * </ul>
  */

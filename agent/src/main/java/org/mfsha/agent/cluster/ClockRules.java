@@ -4,9 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import java.time.Duration;
 import java.util.Optional;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
 import org.mfsha.core.replica.ClockOffsets;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
 
 /** Describes the verdicts of {@link ClockOffsets} for the operator. Stateless. */
 public final class ClockRules {

@@ -2,8 +2,8 @@ package org.mfsha.agent.cluster;
 
 import java.time.Duration;
 import java.util.Optional;
-import org.mfsha.agent.config.Key;
 import org.mfsha.core.history.Lineage;
+import org.mfsha.node.config.Key;
 
 /**
  * This node's knowledge of the cluster, for decisions that combine several tables. Code that reads only some of them

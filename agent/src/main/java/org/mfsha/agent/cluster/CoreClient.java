@@ -5,11 +5,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
-import org.mfsha.agent.control.OperationException;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.election.Coordinator.View;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
+import org.mfsha.node.control.OperationException;
 
 /** Submits operator commands to the core and waits for their effect on the core's view. Thread-safe. */
 public final class CoreClient {

@@ -1,9 +1,9 @@
 package org.mfsha.agent.cluster;
 
 import java.util.List;
-import org.mfsha.agent.config.Node;
-import org.mfsha.agent.messages.PeerMessage;
+import org.mfsha.agent.network.messages.PeerMessage;
 import org.mfsha.core.NodeId;
+import org.mfsha.node.config.Node;
 
 /** Connects the record of deletions to the membership, the core's view and the network. Thread-safe. */
 public record DeletionEnvironment(Members members, CurrentView view, Network network)

@@ -17,8 +17,8 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.mfsha.agent.messages.PeerMessage.Deletions;
-import org.mfsha.agent.messages.PeerMessage.Deletions.Kind;
+import org.mfsha.agent.network.messages.PeerMessage.Deletions;
+import org.mfsha.agent.network.messages.PeerMessage.Deletions.Kind;
 import org.mfsha.moosefs.recovery.deletions.Deletion;
 
 /**

@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.replica.StepDownPolicy.Write;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Tests whether this node's disk completes a write. All callers share a write that is in progress, so a stall of any

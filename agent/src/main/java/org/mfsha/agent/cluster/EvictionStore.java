@@ -6,9 +6,9 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.List;
-import org.mfsha.agent.requests.EvictedSessions;
-import org.mfsha.agent.status.StateFormat;
+import org.mfsha.agent.network.requests.EvictedSessions;
 import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.node.status.StateFormat;
 
 /** Keeps this node's copy of the {@link EvictedSessions} in {@code DATA_PATH/evicted-sessions}. Thread-safe. */
 public final class EvictionStore {

@@ -9,15 +9,15 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
-import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.config.Node;
-import org.mfsha.agent.messages.PeerMessage.Flag;
-import org.mfsha.agent.messages.PeerMessage.HealthReport;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.status.Scope;
+import org.mfsha.agent.network.messages.PeerMessage.Flag;
+import org.mfsha.agent.network.messages.PeerMessage.HealthReport;
 import org.mfsha.core.history.Position;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.config.ClusterConfig;
+import org.mfsha.node.config.Node;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.status.Scope;
 
 /**
  * Holds the latest health report of each node, including this one, and the latest version of the MooseFS configuration

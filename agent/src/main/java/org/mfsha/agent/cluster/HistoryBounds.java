@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import org.mfsha.agent.status.RecordJson;
-import org.mfsha.agent.status.TakeoverRecord;
+import org.mfsha.node.status.RecordJson;
+import org.mfsha.node.status.TakeoverRecord;
 
 /** Selects the takeovers that the history forgets. Has no side effects. */
 final class HistoryBounds {

@@ -7,9 +7,9 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import org.mfsha.agent.status.RecordFile;
-import org.mfsha.agent.status.TakeoverRecord;
-import org.mfsha.agent.workers.Workers;
+import org.mfsha.node.status.RecordFile;
+import org.mfsha.node.status.TakeoverRecord;
+import org.mfsha.node.workers.Workers;
 
 /** Stores a {@link TakeoverHistory} on disk, and keeps it within the {@link HistoryBounds}. Thread-safe. */
 final class HistoryFile {

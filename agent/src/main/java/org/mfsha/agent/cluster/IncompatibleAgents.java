@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.config.Node;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
 import org.mfsha.core.NodeId;
+import org.mfsha.node.config.ClusterConfig;
+import org.mfsha.node.config.Node;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
 
 /**
  * Remembers the nodes whose last message had another version of the protocol between agents. Such a node and this one

@@ -1,9 +1,9 @@
 package org.mfsha.agent.cluster;
 
 import java.util.Optional;
-import org.mfsha.agent.config.SharedConfig;
-import org.mfsha.agent.messages.PeerMessage.HealthReport;
+import org.mfsha.agent.network.messages.PeerMessage.HealthReport;
 import org.mfsha.core.replica.SynchronousStandbys.Mode;
+import org.mfsha.node.config.SharedConfig;
 
 /**
  * Decides whether a candidate has the cluster's MooseFS configuration, and how the cluster gets its first version.

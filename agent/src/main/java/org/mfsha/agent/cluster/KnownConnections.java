@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
-import org.mfsha.agent.messages.ClientConnection;
-import org.mfsha.agent.messages.PeerMessage.Connections;
+import org.mfsha.agent.network.messages.ClientConnection;
+import org.mfsha.agent.network.messages.PeerMessage.Connections;
 import org.mfsha.linux.BootClock;
 
 /**

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.status.RevertedChunks;
-import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.status.RevertedChunks;
+import org.mfsha.node.status.TakeoverRecord;
 
 /**
  * Lists the losses of takeovers as problems until the operator has acknowledged them. A loss is listed again if it

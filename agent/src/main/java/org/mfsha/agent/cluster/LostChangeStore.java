@@ -22,17 +22,17 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.mfsha.agent.config.ByteSize;
-import org.mfsha.agent.status.LostChangeList.Change;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.status.RecordFile;
-import org.mfsha.agent.status.RecordJson;
-import org.mfsha.agent.status.TakeoverRecord;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.takeover.lost.LostChange;
+import org.mfsha.node.config.ByteSize;
+import org.mfsha.node.status.LostChangeList.Change;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.status.RecordFile;
+import org.mfsha.node.status.RecordJson;
+import org.mfsha.node.status.TakeoverRecord;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Stores the lost changelog entries that were found on this node. Each takeover with losses has one file, with one line

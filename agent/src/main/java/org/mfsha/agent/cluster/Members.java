@@ -13,20 +13,20 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.mfsha.agent.config.Addresses;
-import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.ConfigEditor;
-import org.mfsha.agent.config.ConfigException;
-import org.mfsha.agent.config.ConfigReader;
-import org.mfsha.agent.config.Node;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
+import org.mfsha.node.config.Addresses;
+import org.mfsha.node.config.ClusterConfig;
+import org.mfsha.node.config.Config;
+import org.mfsha.node.config.ConfigEditor;
+import org.mfsha.node.config.ConfigException;
+import org.mfsha.node.config.ConfigReader;
+import org.mfsha.node.config.Node;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Tracks the current cluster membership. It comes from {@code mfsha.cfg} until a leader commits a different membership

@@ -6,15 +6,15 @@ import java.lang.System.Logger.Level;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.mfsha.agent.messages.PeerCodec;
-import org.mfsha.agent.messages.PeerMessage;
-import org.mfsha.agent.storage.PeerIncarnations;
-import org.mfsha.agent.transport.Received;
-import org.mfsha.agent.workers.Workers;
+import org.mfsha.agent.network.messages.PeerCodec;
+import org.mfsha.agent.network.messages.PeerMessage;
+import org.mfsha.agent.network.transport.Received;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.storage.PeerIncarnations;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Decodes datagrams from other nodes and dispatches them to the responsible components. Runs in the receiving thread

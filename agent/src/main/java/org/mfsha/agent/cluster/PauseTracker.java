@@ -7,14 +7,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.mfsha.agent.messages.PauseNotice;
-import org.mfsha.agent.status.NodeReport;
-import org.mfsha.agent.status.PauseStatus;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.network.messages.PauseNotice;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.status.NodeReport;
+import org.mfsha.node.status.PauseStatus;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
 
 /** Tracks the state of a pause, from the local core and from the notices of other nodes. Thread-safe. */
 public final class PauseTracker {

@@ -4,13 +4,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.Key;
-import org.mfsha.agent.config.Node;
-import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Message;
+import org.mfsha.node.config.Config;
+import org.mfsha.node.config.Key;
+import org.mfsha.node.config.Node;
+import org.mfsha.node.storage.ElectionSettings;
 
 /**
  * Filters election messages by the sender's settings hash, and selects the hash for outgoing messages. Thread-safe.

@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.messages.PeerStatus;
-import org.mfsha.agent.status.Role;
+import org.mfsha.agent.network.messages.PeerStatus;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.ClockOffsets;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.config.ClusterConfig;
+import org.mfsha.node.status.Role;
 
 /** Holds the latest heartbeat of each peer and the time it was received. Thread-safe. */
 public final class PeerTable {

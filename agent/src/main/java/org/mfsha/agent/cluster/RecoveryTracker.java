@@ -4,9 +4,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import org.mfsha.agent.status.RecoveryRecord;
-import org.mfsha.agent.status.RecoveryStatus;
-import org.mfsha.agent.status.TakeoverRecord;
+import org.mfsha.node.status.RecoveryRecord;
+import org.mfsha.node.status.RecoveryStatus;
+import org.mfsha.node.status.TakeoverRecord;
 
 /**
  * Keeps the latest recovery report of each leader until its outcome is in the history. Every node does this itself, so

@@ -1,12 +1,12 @@
 package org.mfsha.agent.cluster;
 
 import java.io.IOException;
-import org.mfsha.agent.requests.Requester;
-import org.mfsha.agent.requests.Requests;
-import org.mfsha.agent.workers.Failures;
-import org.mfsha.agent.workers.Workers;
+import org.mfsha.agent.network.requests.Requester;
+import org.mfsha.agent.network.requests.Requests;
 import org.mfsha.core.NodeId;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.workers.Failures;
+import org.mfsha.node.workers.Workers;
 
 /** Fetches the peers' reports when the {@link ReportTable} requires it, and serves this node's report. Thread-safe. */
 final class ReportExchange {

@@ -7,10 +7,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.mfsha.agent.requests.Requests.Report;
-import org.mfsha.agent.status.NodeReport;
-import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.network.requests.Requests.Report;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.status.NodeReport;
+import org.mfsha.node.status.Problem;
 
 /**
  * Holds the latest {@link NodeReport} of each node, including this one. Decides when a report must be fetched, and when

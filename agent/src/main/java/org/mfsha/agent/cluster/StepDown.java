@@ -10,11 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.config.Node;
-import org.mfsha.agent.control.OperationException;
-import org.mfsha.agent.requests.Requests;
-import org.mfsha.agent.workers.Workers;
+import org.mfsha.agent.network.requests.Requests;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.StepDownPolicy;
@@ -22,6 +18,10 @@ import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.core.replica.StepDownPolicy.Decision;
 import org.mfsha.core.replica.StepDownPolicy.Write;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.config.ClusterConfig;
+import org.mfsha.node.config.Node;
+import org.mfsha.node.control.OperationException;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Passes the reports of the leader's monitors to the {@link StepDownPolicy}, and executes its decisions. Thread-safe.

@@ -15,17 +15,17 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.mfsha.agent.status.AppendOutcome;
-import org.mfsha.agent.status.LostChangeList.Change;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.status.RecoveryRecord;
-import org.mfsha.agent.status.RevertedChunks;
-import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.takeover.lost.LostChange;
+import org.mfsha.node.status.AppendOutcome;
+import org.mfsha.node.status.LostChangeList.Change;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.status.RecoveryRecord;
+import org.mfsha.node.status.RevertedChunks;
+import org.mfsha.node.status.TakeoverRecord;
 
 /**
  * Holds the latest takeovers known to this node, which a {@link HistoryFile} stores. Takeovers by other nodes are

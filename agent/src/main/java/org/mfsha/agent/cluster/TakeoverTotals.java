@@ -8,9 +8,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.mfsha.agent.status.StateFormat;
-import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.node.status.StateFormat;
+import org.mfsha.node.status.TakeoverRecord;
 
 /**
  * Counts the takeovers up to an epoch, so that the metrics do not fall when the history forgets some. Immutable.

@@ -5,13 +5,13 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.config.Node;
-import org.mfsha.agent.messages.PeerMessage.VoterReport;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.network.messages.PeerMessage.VoterReport;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.config.ClusterConfig;
+import org.mfsha.node.config.Node;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
 
 /**
  * Holds the peers' latest {@link VoterReport}s, from which a node without a voter state learns whether the cluster is

@@ -11,11 +11,11 @@
  * <p>It builds on these packages:
  *
  * <ul>
- *   <li>{@link org.mfsha.agent.messages}: the datagrams between agents, and the encoding of all messages.
- *   <li>{@link org.mfsha.agent.requests}: the requests between agents.
- *   <li>{@link org.mfsha.agent.transport}: UDP and TCP transport for these messages.
- *   <li>{@link org.mfsha.agent.crypto}: their encryption and authentication.
- *   <li>{@link org.mfsha.agent.status}: the cluster status, as records, text and JSON.
+ *   <li>{@link org.mfsha.agent.network.messages}: the datagrams between agents, and the encoding of all messages.
+ *   <li>{@link org.mfsha.agent.network.requests}: the requests between agents.
+ *   <li>{@link org.mfsha.agent.network.transport}: UDP and TCP transport for these messages.
+ *   <li>{@link org.mfsha.agent.network.crypto}: their encryption and authentication.
+ *   <li>{@link org.mfsha.node.status}: the cluster status, as records, text and JSON.
  * </ul>
  *
  * <p><b>A node's report is fetched over TCP, but the state of a pause and the fingerprint of the newest key are

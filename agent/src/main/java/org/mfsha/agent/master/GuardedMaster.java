@@ -19,16 +19,17 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.workers.Failures;
-import org.mfsha.agent.workers.Timeouts;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.PinnedProcess;
 import org.mfsha.linux.ProcessExit;
 import org.mfsha.linux.ProcessState;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.takeover.replay.RejectedEntry;
+import org.mfsha.node.installation.MasterOutput;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.workers.Failures;
+import org.mfsha.node.workers.Timeouts;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Controls an mfsmaster process through its guard. Thread-safe. Commands take microseconds and never wait for a reply.

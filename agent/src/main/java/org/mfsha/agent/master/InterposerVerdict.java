@@ -6,14 +6,15 @@ import java.lang.System.Logger.Level;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import org.mfsha.agent.master.InterposerProbe.Failure;
-import org.mfsha.agent.master.MasterProgram.BinaryStamp;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.workers.Failures;
+import org.mfsha.node.installation.InterposerProbe.Failure;
+import org.mfsha.node.installation.MasterProgram;
+import org.mfsha.node.installation.MasterProgram.BinaryStamp;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.workers.Failures;
 
 /**
- * Remembers the latest result of the {@link InterposerProbe} for the installed mfsmaster program.
+ * Remembers the latest result of the {@code InterposerProbe} for the installed mfsmaster program.
  *
  * <p>If the first test is inconclusive, the host is the likely cause. mfsmaster then gets the library, so that it need
  * not load its metadata again, but may serve only when a {@linkplain #test repetition} has passed. Thread-safe.
@@ -30,7 +31,7 @@ public final class InterposerVerdict {
     /** Each program has its own flag, because a running mfsmaster keeps its program when another one is installed. */
     private volatile AtomicBoolean hasPassed = new AtomicBoolean();
 
-    /** See {@link InterposerProbe#run}. */
+    /** See {@code InterposerProbe#run}. */
     interface SelfTest {
         Optional<Failure> run() throws IOException, InterruptedException;
     }

@@ -21,14 +21,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
-import org.mfsha.agent.config.ChunkserverAddresses;
-import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.Host;
-import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.SettingsFile;
-import org.mfsha.agent.config.SharedConfig;
-import org.mfsha.agent.config.VirtualIpConfig;
-import org.mfsha.agent.storage.Ownership;
 import org.mfsha.linux.Processes;
 import org.mfsha.linux.gate.Gate;
 import org.mfsha.linux.gate.PipeGate;
@@ -44,6 +36,23 @@ import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.wire.MasterRelease;
 import org.mfsha.moosefs.wire.MooseVersion;
+import org.mfsha.node.config.ChunkserverAddresses;
+import org.mfsha.node.config.Config;
+import org.mfsha.node.config.Host;
+import org.mfsha.node.config.Node;
+import org.mfsha.node.config.SettingsFile;
+import org.mfsha.node.config.SharedConfig;
+import org.mfsha.node.config.VirtualIpConfig;
+import org.mfsha.node.installation.Charts;
+import org.mfsha.node.installation.ConfigStore;
+import org.mfsha.node.installation.ConfigValidator;
+import org.mfsha.node.installation.EmergencySaves;
+import org.mfsha.node.installation.InitialMetadata;
+import org.mfsha.node.installation.InterposerProbe;
+import org.mfsha.node.installation.MasterProgram;
+import org.mfsha.node.installation.OfflineRestore;
+import org.mfsha.node.installation.SaveRequest;
+import org.mfsha.node.storage.Ownership;
 
 /**
  * Starts an mfsmaster with the configuration from the {@link ConfigStore} and the following overrides:

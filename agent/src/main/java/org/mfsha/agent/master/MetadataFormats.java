@@ -9,10 +9,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.zip.CRC32;
-import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.wire.MasterRelease;
 import org.mfsha.moosefs.wire.MooseVersion;
+import org.mfsha.node.installation.InitialMetadata;
+import org.mfsha.node.installation.MasterProgram;
+import org.mfsha.node.installation.OfflineRestore;
+import org.mfsha.node.storage.FileTrees;
 
 /**
  * Determines and remembers the {@linkplain MasterRelease#format metadata format} of the releases of mfsmaster that are

@@ -3,8 +3,9 @@ package org.mfsha.agent.master;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
+import org.mfsha.node.installation.ProcMemory;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
 
 /** Warns if so much of a standby's mfsmaster is in swap space that reading it back would prolong a takeover. */
 public final class SwapWarning {

@@ -1,5 +1,5 @@
 /**
- * Starts and controls mfsmaster through the guard, parses its output, and stores and validates its configuration.
+ * Starts and controls mfsmaster through the guard.
  *
  * <p>A standby or serving mfsmaster never runs as a direct child of this JVM. The guard ({@code mfsha-guard}) starts
  * and monitors it. When the lease expires or the agent dies, the guard stops mfsmaster and removes the virtual IP. Only
@@ -11,13 +11,6 @@
  * <p><b>With several virtual IPs, the client port is bound to all addresses.</b> Translating the other virtual IPs to
  * the first would need connection tracking. The chunkserver port stays on the first virtual IP, so an mfsmaster without
  * the lease still fails to start.
- *
- * <p><b>mfsmaster's copy of the exports has numeric IDs</b> ({@code ExportAccounts}), because a takeover needs reloads.
- * Only {@code mfsha apply} changes a known ID, because a faulty directory service can also return a wrong one. The IDs
- * have their own file, because {@code moosefs-config} does not exist before the first leader.
- *
- * <p><b>mfsmaster validates its own configuration</b> ({@code ConfigValidator}), because a second parser would differ
- * from MooseFS's.
  *
  * <p><b>A reload is a safe way to change one setting of mfsmaster</b>, because its other work depends only on files
  * that the agent has written. This was checked for each function that 3.0.117 and 4.59.2 pass to

@@ -10,15 +10,15 @@ import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.backup.archive.ActiveFiles;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.Members;
-import org.mfsha.agent.master.Charts;
 import org.mfsha.agent.master.MasterLauncher;
-import org.mfsha.agent.replication.loading.UnmanagedMaster;
-import org.mfsha.agent.requests.Replies;
-import org.mfsha.agent.requests.ReplyWriter;
-import org.mfsha.agent.requests.Requester;
-import org.mfsha.agent.requests.Requests;
+import org.mfsha.agent.network.requests.Replies;
+import org.mfsha.agent.network.requests.ReplyWriter;
+import org.mfsha.agent.network.requests.Requester;
+import org.mfsha.agent.network.requests.Requests;
+import org.mfsha.agent.standby.loading.UnmanagedMaster;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
+import org.mfsha.node.installation.Charts;
 
 /** Copies MooseFS's {@link Charts} from the serving mfsmaster to every standby. A failure only loses chart data. */
 public final class ChartsSync {

@@ -7,16 +7,16 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.leader.ActiveMaster;
+import org.mfsha.agent.leader.connections.MasterSessions;
 import org.mfsha.agent.master.GuardedMaster;
-import org.mfsha.agent.replication.StandbyController;
-import org.mfsha.agent.replication.state.DiskData;
-import org.mfsha.agent.replication.state.ReplicaLifecycle;
-import org.mfsha.agent.replication.state.ReplicaThread;
-import org.mfsha.agent.serving.ActiveMaster;
-import org.mfsha.agent.serving.ReservationTransfer;
-import org.mfsha.agent.serving.connections.MasterSessions;
-import org.mfsha.agent.serving.vip.Announcements;
-import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.standby.StandbyController;
+import org.mfsha.agent.standby.state.DiskData;
+import org.mfsha.agent.standby.state.ReplicaLifecycle;
+import org.mfsha.agent.standby.state.ReplicaThread;
+import org.mfsha.agent.takeover.MasterLease;
+import org.mfsha.agent.takeover.ReservationTransfer;
+import org.mfsha.agent.vip.Announcements;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -24,9 +24,10 @@ import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.SyncStandbys;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.workers.Failures;
 
 /**
- * Executes the core's actions for a leader, from the end of the {@link Takeover} until the node stops serving.
+ * Executes the core's actions for a leader, from the end of the {@code Takeover} until the node stops serving.
  * Thread-safe.
  *
  * <p>The core thread calls the method for each action, and none of them blocks. Commands for the guard are sent on the

@@ -6,14 +6,14 @@ import java.time.Duration;
 import java.util.Optional;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.PeerTable;
-import org.mfsha.agent.control.OperationException;
 import org.mfsha.agent.master.standby.Standby;
-import org.mfsha.agent.replication.StandbyController;
-import org.mfsha.agent.replication.state.ReplicaLifecycle;
-import org.mfsha.agent.replication.state.ReplicaState;
-import org.mfsha.agent.replication.state.ReplicaThread;
-import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.standby.StandbyController;
+import org.mfsha.agent.standby.state.ReplicaLifecycle;
+import org.mfsha.agent.standby.state.ReplicaState;
+import org.mfsha.agent.standby.state.ReplicaThread;
 import org.mfsha.core.NodeId;
+import org.mfsha.node.control.OperationException;
+import org.mfsha.node.workers.Failures;
 
 /**
  * Executes {@code mfsha reinit}, which builds a new replica from the leader. The present one stays in use until the new

@@ -9,23 +9,23 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
-import org.mfsha.agent.config.Guide;
+import org.mfsha.agent.leader.ActiveMaster;
 import org.mfsha.agent.master.SwapWarning;
 import org.mfsha.agent.master.standby.Standby;
-import org.mfsha.agent.replication.CandidateHost;
-import org.mfsha.agent.replication.StandbyReadiness;
-import org.mfsha.agent.replication.loading.ReplicaBuilder;
-import org.mfsha.agent.replication.state.ReplicaLifecycle;
-import org.mfsha.agent.replication.state.ReplicaState;
-import org.mfsha.agent.serving.ActiveMaster;
-import org.mfsha.agent.status.NodeReport.Serving;
-import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.standby.CandidateHost;
+import org.mfsha.agent.standby.StandbyReadiness;
+import org.mfsha.agent.standby.loading.ReplicaBuilder;
+import org.mfsha.agent.standby.state.ReplicaLifecycle;
+import org.mfsha.agent.standby.state.ReplicaState;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.takeover.replay.RejectedEntry;
 import org.mfsha.moosefs.wire.MasterRelease;
+import org.mfsha.node.config.Guide;
+import org.mfsha.node.status.NodeReport.Serving;
+import org.mfsha.node.status.Problem;
 
 /** Describes this node's replica for the status, the heartbeats and the commands. It decides nothing. Thread-safe. */
 public final class ReplicaReport {

@@ -2,10 +2,10 @@ package org.mfsha.agent.role;
 
 import java.io.IOException;
 import java.util.Optional;
-import org.mfsha.agent.backup.archive.Catalogue;
-import org.mfsha.agent.backup.archive.Timeline;
-import org.mfsha.agent.control.OperationException;
-import org.mfsha.agent.status.TakeoverRecord;
+import org.mfsha.node.archive.Catalogue;
+import org.mfsha.node.archive.Timeline;
+import org.mfsha.node.control.OperationException;
+import org.mfsha.node.status.TakeoverRecord;
 
 /** Decides whether a {@link Rollback} may run, from which files, and whether it has succeeded. Performs no I/O. */
 final class RollbackRules {

@@ -2,8 +2,7 @@
  * Moves a candidate between the standby role and the leader role.
  *
  * <p>{@code ReplicaController} connects both roles. {@code LeaderController} executes the core's actions for a leader,
- * and {@code Takeover} has the steps from the election to a serving mfsmaster, in their order. {@code Rollback}
- * implements {@code mfsha rollback}. The standby's work is in {@code replication}, and the leader's tasks are in
- * {@code serving}.
+ * and {@code Rollback} implements {@code mfsha rollback}. The work itself is in {@code standby}, {@code takeover} and
+ * {@code leader}.
  */
 package org.mfsha.agent.role;

@@ -12,20 +12,20 @@ import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.EvictionStore;
 import org.mfsha.agent.cluster.HealthTable;
-import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.copies.CopyVerifier;
-import org.mfsha.agent.config.Config;
-import org.mfsha.agent.replication.CandidateHost;
+import org.mfsha.agent.leader.tasks.LeaderContext;
 import org.mfsha.agent.role.ReplicaController;
-import org.mfsha.agent.serving.tasks.LeaderContext;
-import org.mfsha.agent.status.ProblemRegistry;
+import org.mfsha.agent.standby.CandidateHost;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.Eligibility.Condition;
+import org.mfsha.node.config.Config;
+import org.mfsha.node.status.ProblemRegistry;
+import org.mfsha.node.storage.KnownChunkservers;
 
 /**
  * The state and services that an agent creates first, so that no component depends on one that is created later. Only

@@ -7,15 +7,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.mfsha.agent.admin.doctor.Check;
-import org.mfsha.agent.admin.doctor.ConfigurationCheck;
-import org.mfsha.agent.admin.doctor.EmergencySavesCheck;
-import org.mfsha.agent.admin.doctor.MasterConfigCheck;
-import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.ConfigProblem;
-import org.mfsha.agent.config.ConfigReader;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemSource;
+import org.mfsha.node.checks.Check;
+import org.mfsha.node.checks.ConfigurationCheck;
+import org.mfsha.node.checks.EmergencySavesCheck;
+import org.mfsha.node.checks.MasterConfigCheck;
+import org.mfsha.node.config.Config;
+import org.mfsha.node.config.ConfigProblem;
+import org.mfsha.node.config.ConfigReader;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemSource;
 
 /** Checks this host's configuration files, and the directories that they name. Thread-safe. */
 final class ConfigFileChecks implements ProblemSource {

@@ -10,13 +10,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.EventQueue;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.ElectionStateMachine;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Runs the core thread: takes events from the queue, passes them to the core and executes the resulting actions.

@@ -8,21 +8,21 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import org.mfsha.agent.admin.doctor.KernelCheck;
-import org.mfsha.agent.admin.doctor.MasterConfigCheck;
-import org.mfsha.agent.cli.ExitStatus;
 import org.mfsha.agent.cluster.KnownConnections;
-import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.Key;
-import org.mfsha.agent.control.Daemon;
-import org.mfsha.agent.crypto.KeyException;
 import org.mfsha.agent.master.MasterLauncher;
-import org.mfsha.agent.serving.vip.VirtualIp;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.Severity;
-import org.mfsha.agent.workers.SharedThreads;
-import org.mfsha.agent.workers.Workers;
+import org.mfsha.agent.vip.VirtualIp;
 import org.mfsha.linux.ProcessProtection;
+import org.mfsha.node.checks.KernelCheck;
+import org.mfsha.node.checks.MasterConfigCheck;
+import org.mfsha.node.config.Config;
+import org.mfsha.node.config.Key;
+import org.mfsha.node.control.Daemon;
+import org.mfsha.node.control.ExitStatus;
+import org.mfsha.node.key.KeyException;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.Severity;
+import org.mfsha.node.workers.SharedThreads;
+import org.mfsha.node.workers.Workers;
 
 /** Runs an agent until the process receives a termination signal or a fatal error occurs. */
 public final class DaemonProcess implements Daemon {

@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import org.mfsha.agent.storage.ElectionSettings;
-import org.mfsha.agent.storage.ElectionSettingsFile;
 import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.node.storage.ElectionSettings;
+import org.mfsha.node.storage.ElectionSettingsFile;
 
 /**
  * Checks at startup that a change of the election settings in the configuration file is safe for this voter.

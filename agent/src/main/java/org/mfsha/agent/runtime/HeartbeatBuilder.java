@@ -5,13 +5,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.cluster.CurrentView;
-import org.mfsha.agent.messages.PeerStatus;
+import org.mfsha.agent.network.messages.PeerStatus;
 import org.mfsha.agent.role.ReplicaController;
-import org.mfsha.agent.serving.vip.VirtualIpMonitor;
-import org.mfsha.agent.status.RecordJson;
-import org.mfsha.agent.status.Role;
+import org.mfsha.agent.vip.VirtualIpMonitor;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
@@ -20,6 +17,9 @@ import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.node.status.RecordJson;
+import org.mfsha.node.status.Role;
+import org.mfsha.node.storage.Maintenance;
 
 /** Builds the status that this node sends to its peers in heartbeats. Thread-safe. */
 final class HeartbeatBuilder {

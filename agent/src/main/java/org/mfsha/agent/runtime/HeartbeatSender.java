@@ -3,21 +3,21 @@ package org.mfsha.agent.runtime;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
-import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.cluster.ClusterState;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.VoterTable;
-import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.SharedSettings;
-import org.mfsha.agent.messages.PauseNotice;
-import org.mfsha.agent.messages.PeerMessage;
-import org.mfsha.agent.messages.PeerMessage.HealthReport;
-import org.mfsha.agent.messages.PeerStatus;
-import org.mfsha.agent.status.NodeReport;
-import org.mfsha.agent.status.Role;
+import org.mfsha.agent.monitoring.readiness.ReadinessMonitor;
+import org.mfsha.agent.network.messages.PauseNotice;
+import org.mfsha.agent.network.messages.PeerMessage;
+import org.mfsha.agent.network.messages.PeerMessage.HealthReport;
+import org.mfsha.agent.network.messages.PeerStatus;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.config.Node;
+import org.mfsha.node.config.SharedSettings;
+import org.mfsha.node.status.NodeReport;
+import org.mfsha.node.status.Role;
 
 /** Publishes this node's report, sends its heartbeats, and records the takeovers of all nodes. Not thread-safe. */
 final class HeartbeatSender {

@@ -8,10 +8,11 @@ import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.mfsha.agent.storage.InSyncFile;
-import org.mfsha.agent.workers.Workers;
+import org.mfsha.agent.monitoring.DiskMonitor;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.node.storage.InSyncFile;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Persists the latest in-sync set that this voter has received, and reports each write to the core. It writes in a

@@ -11,13 +11,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
-import org.mfsha.agent.messages.PeerCodec;
-import org.mfsha.agent.messages.PeerMessage;
-import org.mfsha.agent.requests.RequestType;
-import org.mfsha.agent.requests.Requests;
-import org.mfsha.agent.serving.promotion.PhaseTimer;
-import org.mfsha.agent.status.RecordJson;
-import org.mfsha.agent.status.TakeoverRecord;
+import org.mfsha.agent.network.messages.PeerCodec;
+import org.mfsha.agent.network.messages.PeerMessage;
+import org.mfsha.agent.network.requests.RequestType;
+import org.mfsha.agent.network.requests.Requests;
+import org.mfsha.agent.takeover.PhaseTimer;
+import org.mfsha.agent.takeover.TakeoverTimer;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Timing;
@@ -27,6 +26,8 @@ import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.node.status.RecordJson;
+import org.mfsha.node.status.TakeoverRecord;
 
 /**
  * Warms up the JVM by simulating elections among three nodes, in memory and on virtual time. Takeovers are rare but

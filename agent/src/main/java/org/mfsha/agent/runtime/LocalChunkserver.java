@@ -10,12 +10,12 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.KnownConnections;
-import org.mfsha.agent.config.Host;
-import org.mfsha.agent.status.RecoveryStatus;
-import org.mfsha.agent.status.Status;
-import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.node.config.Host;
+import org.mfsha.node.status.RecoveryStatus;
+import org.mfsha.node.status.Status;
+import org.mfsha.node.status.TakeoverRecord;
 
 /**
  * Delays the agent's exit shortly after a takeover if this host has a chunkserver. When the host shuts down, systemd

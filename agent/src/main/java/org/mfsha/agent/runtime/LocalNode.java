@@ -5,24 +5,24 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.mfsha.agent.admin.hooks.HookService;
-import org.mfsha.agent.admin.operations.FailoverManagerOperations;
-import org.mfsha.agent.admin.operations.FailoverOperation;
-import org.mfsha.agent.admin.operations.Maintenance;
-import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.backup.verify.VerifyService;
-import org.mfsha.agent.config.Config;
-import org.mfsha.agent.control.OperationTable;
-import org.mfsha.agent.requests.RequestHandlers.StreamingHandler;
-import org.mfsha.agent.requests.Requests.ControlLine;
+import org.mfsha.agent.hooks.HookService;
+import org.mfsha.agent.leader.connections.MasterSessions;
+import org.mfsha.agent.monitoring.readiness.ReadinessMonitor;
+import org.mfsha.agent.network.requests.RequestHandlers.StreamingHandler;
+import org.mfsha.agent.network.requests.Requests.ControlLine;
+import org.mfsha.agent.operations.FailoverManagerOperations;
+import org.mfsha.agent.operations.FailoverOperation;
 import org.mfsha.agent.role.ReplicaReport;
-import org.mfsha.agent.serving.connections.MasterSessions;
-import org.mfsha.agent.status.ArchiveStatus;
-import org.mfsha.agent.status.KnownMetalogger;
-import org.mfsha.agent.status.NodeReport.Serving;
-import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.core.election.Coordinator;
+import org.mfsha.node.config.Config;
+import org.mfsha.node.control.OperationTable;
+import org.mfsha.node.status.ArchiveStatus;
+import org.mfsha.node.status.KnownMetalogger;
+import org.mfsha.node.status.NodeReport.Serving;
+import org.mfsha.node.storage.Dissolution;
+import org.mfsha.node.storage.Maintenance;
 
 /**
  * The part of the agent that differs between a candidate and a witness. The default methods describe a node without

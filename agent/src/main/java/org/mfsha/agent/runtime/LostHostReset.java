@@ -17,16 +17,16 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PeerTable;
-import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.config.Node;
 import org.mfsha.core.NodeId;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.node.config.ClusterConfig;
+import org.mfsha.node.config.Node;
+import org.mfsha.node.storage.KnownChunkservers;
 
 /**
  * Resets this host's connections with the chunkserver on a node whose host has been lost. MooseFS itself waits for 10 s

@@ -1,15 +1,16 @@
 package org.mfsha.agent.runtime;
 
-import org.mfsha.agent.admin.http.ProcessStats;
-import org.mfsha.agent.admin.http.Snapshot;
 import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.TakeoverHistory;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.Status;
+import org.mfsha.agent.monitoring.DiskMonitor;
+import org.mfsha.agent.monitoring.http.ProcessStats;
+import org.mfsha.agent.monitoring.http.Snapshot;
 import org.mfsha.core.NodeId;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.Status;
 
 /** Collects the data for the HTTP server: the cluster status and additional metrics. Thread-safe. */
 final class MetricsCollector {

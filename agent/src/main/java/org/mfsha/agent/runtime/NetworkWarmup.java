@@ -12,15 +12,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import org.mfsha.agent.crypto.DatagramSecurity;
-import org.mfsha.agent.crypto.KeyException;
-import org.mfsha.agent.crypto.KeyFile;
-import org.mfsha.agent.crypto.KeyRing;
-import org.mfsha.agent.transport.DatagramTransport;
-import org.mfsha.agent.transport.Link;
-import org.mfsha.agent.transport.StreamClient;
-import org.mfsha.agent.transport.StreamLimits;
-import org.mfsha.agent.transport.StreamServer;
+import org.mfsha.agent.network.crypto.DatagramSecurity;
+import org.mfsha.agent.network.crypto.KeyRing;
+import org.mfsha.agent.network.transport.DatagramTransport;
+import org.mfsha.agent.network.transport.Link;
+import org.mfsha.agent.network.transport.StreamClient;
+import org.mfsha.agent.network.transport.StreamLimits;
+import org.mfsha.agent.network.transport.StreamServer;
+import org.mfsha.node.key.KeyException;
+import org.mfsha.node.key.KeyFile;
 
 /** Exchanges a datagram and a request over the loopback interface, to train the AOT cache. */
 final class NetworkWarmup {

@@ -8,21 +8,21 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.mfsha.agent.admin.doctor.VersionsCheck;
-import org.mfsha.agent.config.Addresses;
-import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.crypto.DropReason;
-import org.mfsha.agent.status.NoLeaderId;
-import org.mfsha.agent.status.NodeStatus;
-import org.mfsha.agent.status.PauseStatus;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.status.Role;
-import org.mfsha.agent.transport.RejectedPeer;
+import org.mfsha.agent.network.crypto.DropReason;
+import org.mfsha.agent.network.transport.RejectedPeer;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.node.checks.VersionsCheck;
+import org.mfsha.node.config.Addresses;
+import org.mfsha.node.config.ClusterConfig;
+import org.mfsha.node.status.NoLeaderId;
+import org.mfsha.node.status.NodeStatus;
+import org.mfsha.node.status.PauseStatus;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.status.Role;
 
 /** Derives problems from the state of the whole cluster, which no single component reports. */
 final class ProblemCollector {

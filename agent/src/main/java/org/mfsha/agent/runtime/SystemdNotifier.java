@@ -9,10 +9,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.mfsha.agent.cluster.DiskProbe;
-import org.mfsha.agent.status.Role;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.replica.StepDownPolicy.Write;
 import org.mfsha.linux.ServiceManager;
+import org.mfsha.node.status.Role;
 
 /**
  * Sends readiness, status and watchdog notifications to systemd. They are sent from the core thread after an event, so

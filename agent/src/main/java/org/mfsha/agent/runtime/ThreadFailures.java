@@ -5,10 +5,10 @@ import static java.util.Objects.requireNonNull;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.Processes;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Handles uncaught exceptions in the agent's threads.

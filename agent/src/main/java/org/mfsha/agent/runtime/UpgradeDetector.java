@@ -5,8 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Optional;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
 
 /**
  * Detects that mfsha was upgraded after this process started. An upgrade does not restart an agent that the cluster

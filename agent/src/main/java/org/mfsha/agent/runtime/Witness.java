@@ -2,25 +2,25 @@ package org.mfsha.agent.runtime;
 
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.admin.mounts.HostProbe;
-import org.mfsha.agent.admin.operations.AdoptOperation;
-import org.mfsha.agent.admin.operations.FailoverManagerOperations;
-import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.EvictionStore;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.StepDown;
-import org.mfsha.agent.config.Config;
-import org.mfsha.agent.control.Api;
-import org.mfsha.agent.control.Operation;
-import org.mfsha.agent.control.OperationException;
-import org.mfsha.agent.control.OperationTable;
-import org.mfsha.agent.requests.RequestHandlers;
-import org.mfsha.agent.requests.RequestHandlers.StreamingHandler;
-import org.mfsha.agent.requests.Requests;
-import org.mfsha.agent.requests.Requests.ControlLine;
-import org.mfsha.agent.transport.StreamServer;
+import org.mfsha.agent.monitoring.readiness.ReadinessMonitor;
+import org.mfsha.agent.network.requests.RequestHandlers;
+import org.mfsha.agent.network.requests.RequestHandlers.StreamingHandler;
+import org.mfsha.agent.network.requests.Requests;
+import org.mfsha.agent.network.requests.Requests.ControlLine;
+import org.mfsha.agent.network.transport.StreamServer;
+import org.mfsha.agent.operations.AdoptOperation;
+import org.mfsha.agent.operations.FailoverManagerOperations;
+import org.mfsha.agent.operations.mounts.HostProbe;
 import org.mfsha.core.NodeKind;
+import org.mfsha.node.config.Config;
+import org.mfsha.node.control.Api;
+import org.mfsha.node.control.Operation;
+import org.mfsha.node.control.OperationException;
+import org.mfsha.node.control.OperationTable;
 
 /** A node that only votes. It has no metadata, and executes no operations for other nodes. */
 final class Witness implements LocalNode {

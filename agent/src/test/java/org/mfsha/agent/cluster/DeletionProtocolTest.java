@@ -12,7 +12,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.messages.PeerMessage.Deletions;
+import org.mfsha.agent.network.messages.PeerMessage.Deletions;
 import org.mfsha.moosefs.recovery.deletions.Deletion;
 
 /** Tests the cases that {@link DeletionSimulation} omits or rarely reaches, with two candidates and a witness. */

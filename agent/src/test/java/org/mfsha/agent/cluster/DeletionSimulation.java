@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.mfsha.agent.messages.PeerMessage.Deletions;
-import org.mfsha.agent.messages.PeerMessage.Deletions.Kind;
+import org.mfsha.agent.network.messages.PeerMessage.Deletions;
+import org.mfsha.agent.network.messages.PeerMessage.Deletions.Kind;
 import org.mfsha.moosefs.recovery.deletions.Deletion;
 
 /**

@@ -13,12 +13,12 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.status.RecordJson;
-import org.mfsha.agent.status.TakeoverRecord;
-import org.mfsha.agent.status.TakeoverRecords;
 import org.mfsha.moosefs.takeover.lost.LostChange;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.status.RecordJson;
+import org.mfsha.node.status.TakeoverRecord;
+import org.mfsha.node.status.TakeoverRecords;
 
 final class HistoryBoundsTest {
     @TempDir

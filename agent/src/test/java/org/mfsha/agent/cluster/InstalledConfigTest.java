@@ -10,10 +10,10 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.InstalledConfig.Knowledge;
-import org.mfsha.agent.config.SettingsFile;
-import org.mfsha.agent.config.SharedConfig;
-import org.mfsha.agent.messages.PeerMessage.HealthReport;
+import org.mfsha.agent.network.messages.PeerMessage.HealthReport;
 import org.mfsha.core.replica.SynchronousStandbys.Mode;
+import org.mfsha.node.config.SettingsFile;
+import org.mfsha.node.config.SharedConfig;
 
 /** Tests which MooseFS configuration a candidate may serve with, by examples and in a seeded model of a cluster. */
 final class InstalledConfigTest {

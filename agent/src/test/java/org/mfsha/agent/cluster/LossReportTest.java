@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.status.TakeoverRecord;
-import org.mfsha.agent.status.TakeoverRecords;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.status.TakeoverRecord;
+import org.mfsha.node.status.TakeoverRecords;
 
 final class LossReportTest {
     @TempDir

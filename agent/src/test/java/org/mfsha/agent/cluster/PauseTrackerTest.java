@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.messages.PauseNotice;
-import org.mfsha.agent.status.NodeReport;
-import org.mfsha.agent.status.PauseStatus;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.network.messages.PauseNotice;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.status.NodeReport;
+import org.mfsha.node.status.PauseStatus;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
 
 final class PauseTrackerTest {
     private static final NodeId A = new NodeId("a");

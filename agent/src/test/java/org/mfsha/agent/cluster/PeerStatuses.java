@@ -2,16 +2,16 @@ package org.mfsha.agent.cluster;
 
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.messages.PeerMessage.Flag;
-import org.mfsha.agent.messages.PeerMessage.HealthReport;
-import org.mfsha.agent.messages.PeerStatus;
-import org.mfsha.agent.status.NodeReport;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.Role;
+import org.mfsha.agent.network.messages.PeerMessage.Flag;
+import org.mfsha.agent.network.messages.PeerMessage.HealthReport;
+import org.mfsha.agent.network.messages.PeerStatus;
 import org.mfsha.core.history.Position;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.MasterRelease;
+import org.mfsha.node.status.NodeReport;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.Role;
 
 /** Creates {@link PeerStatus} values, the content of heartbeats, for tests. */
 public final class PeerStatuses {

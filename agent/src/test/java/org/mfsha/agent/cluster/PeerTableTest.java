@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
-import org.mfsha.agent.status.Role;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.status.Role;
 
 final class PeerTableTest {
     private static final NodeId A = new NodeId("a");

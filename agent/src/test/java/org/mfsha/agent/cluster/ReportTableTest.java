@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.requests.Requests;
-import org.mfsha.agent.status.NodeReport;
-import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.network.requests.Requests;
+import org.mfsha.node.status.NodeReport;
+import org.mfsha.node.status.ProblemId;
 
 final class ReportTableTest {
     private static final long LATER = ReportTable.MAX_AGE.toNanos();

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.mfsha.agent.status.Role;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.node.status.Role;
 
 final class RoleTest {
     @ParameterizedTest

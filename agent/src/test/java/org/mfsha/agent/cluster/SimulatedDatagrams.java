@@ -11,7 +11,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
-import org.mfsha.agent.messages.PeerMessage.Deletions;
+import org.mfsha.agent.network.messages.PeerMessage.Deletions;
 import org.mfsha.moosefs.recovery.deletions.Deletion;
 
 /** The network of {@link DeletionSimulation}. It loses, duplicates, delays and reorders datagrams. */

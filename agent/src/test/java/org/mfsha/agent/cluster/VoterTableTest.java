@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.config.Addresses;
-import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.config.ElectionMode;
-import org.mfsha.agent.config.Node;
-import org.mfsha.agent.messages.PeerMessage.VoterReport;
-import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.network.messages.PeerMessage.VoterReport;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.node.config.Addresses;
+import org.mfsha.node.config.ClusterConfig;
+import org.mfsha.node.config.ElectionMode;
+import org.mfsha.node.config.Node;
+import org.mfsha.node.status.ProblemId;
 
 /** Tests how a voter without promises distinguishes a new cluster from the loss of its own disk. */
 final class VoterTableTest {

@@ -12,10 +12,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.transport.Await;
 import org.mfsha.linux.ProcessExit;
 import org.mfsha.linux.ProcessState;
 import org.mfsha.linux.net.Interposer;
+import org.mfsha.node.installation.MasterOutput;
+import org.mfsha.node.testing.Await;
 
 /**
  * Tests {@link GuardedMaster} with a shell script in place of the guard, and a background process of that script in

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.mfsha.agent.master.standby.PrivateHost;
-import org.mfsha.agent.transport.Await;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.files.ChangelogEntry;
@@ -27,6 +26,8 @@ import org.mfsha.moosefs.wire.MetaloggerEvent;
 import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.PacketChannel;
 import org.mfsha.moosefs.wire.ReplyRecord;
+import org.mfsha.node.installation.MasterProcess;
+import org.mfsha.node.testing.Await;
 
 /**
  * Runs a real mfsmaster with the interposer on a {@link PrivateHost}, and receives its entries and reply records like a

@@ -16,11 +16,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.agent.master.InterposerProbe.Failure;
 import org.mfsha.agent.master.standby.PrivateHost;
-import org.mfsha.agent.transport.Await;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
+import org.mfsha.node.installation.InterposerProbe;
+import org.mfsha.node.installation.InterposerProbe.Failure;
+import org.mfsha.node.testing.Await;
 
 /** Runs the self-test with a real mfsmaster, whose calls are diverted by scripts and by further preloaded libraries. */
 final class InterposerProbeIT {

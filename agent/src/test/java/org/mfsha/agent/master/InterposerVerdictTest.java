@@ -13,10 +13,11 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.master.InterposerProbe.Failure;
 import org.mfsha.agent.master.InterposerVerdict.SelfTest;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
+import org.mfsha.node.installation.InterposerProbe.Failure;
+import org.mfsha.node.installation.MasterProgram;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
 
 final class InterposerVerdictTest {
     private static final Failure FAILURE = new Failure("other calls", "replace it");

@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.transport.Await;
+import org.mfsha.node.testing.Await;
 
 /**
  * Opens files at the limits of the rule for early opens: by distance, by the number of other readers, and by time. It

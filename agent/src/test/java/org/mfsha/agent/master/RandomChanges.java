@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.BiFunction;
 import org.mfsha.agent.master.ClientRequest.RequestType;
-import org.mfsha.agent.transport.Await;
+import org.mfsha.node.testing.Await;
 
 /** Generates changes of a small file system, in rounds. It prepares them with requests that are acknowledged. */
 final class RandomChanges {

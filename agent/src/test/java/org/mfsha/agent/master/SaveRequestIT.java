@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.master.standby.PrivateHost;
 import org.mfsha.moosefs.wire.Route;
+import org.mfsha.node.installation.SaveRequest;
 
 /** Tests save requests against a real mfsmaster of a new installation that has never saved its metadata. */
 @Tag("moosefs")

@@ -2,18 +2,18 @@ package org.mfsha.agent.role;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.mfsha.agent.backup.archive.ArchiveFixtures.METADATA_ID;
-import static org.mfsha.agent.backup.archive.ArchiveFixtures.catalogue;
-import static org.mfsha.agent.backup.archive.ArchiveFixtures.lineage;
-import static org.mfsha.agent.backup.archive.ArchiveFixtures.segment;
+import static org.mfsha.node.archive.ArchiveFixtures.METADATA_ID;
+import static org.mfsha.node.archive.ArchiveFixtures.catalogue;
+import static org.mfsha.node.archive.ArchiveFixtures.lineage;
+import static org.mfsha.node.archive.ArchiveFixtures.segment;
 
 import java.io.IOException;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.backup.archive.Catalogue;
-import org.mfsha.agent.status.TakeoverRecord;
-import org.mfsha.agent.status.TakeoverRecords;
 import org.mfsha.core.history.RollbackVersion;
+import org.mfsha.node.archive.Catalogue;
+import org.mfsha.node.status.TakeoverRecord;
+import org.mfsha.node.status.TakeoverRecords;
 
 final class RollbackRulesTest {
     /** The second epoch starts at version 20, so the entries 20 to 24 of the first were lost. */

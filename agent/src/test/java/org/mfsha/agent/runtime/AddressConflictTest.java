@@ -9,12 +9,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.PeerTable;
-import org.mfsha.agent.messages.PeerStatus;
-import org.mfsha.agent.serving.vip.VirtualIpMonitor;
-import org.mfsha.agent.status.Role;
+import org.mfsha.agent.network.messages.PeerStatus;
+import org.mfsha.agent.vip.VirtualIpMonitor;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
+import org.mfsha.node.status.Role;
 
 /** Tests the advice for a virtual IP that another host uses. */
 final class AddressConflictTest {

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import org.mfsha.agent.transport.Await;
+import org.mfsha.node.testing.Await;
 
 /**
  * Records the calls to the fake guard, gate and virtual IP in one sequence, and lets a test make a call fail or block.

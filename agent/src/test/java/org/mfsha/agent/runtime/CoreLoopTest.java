@@ -20,8 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.EventQueue;
-import org.mfsha.agent.storage.VoterStateFile;
-import org.mfsha.agent.transport.Await;
+import org.mfsha.agent.takeover.TakeoverTimer;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Timing;
@@ -35,6 +34,8 @@ import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.storage.VoterStateFile;
+import org.mfsha.node.testing.Await;
 
 /**
  * Tests the core loop with the real core. A single-node cluster elects itself; a two-node cluster makes no progress

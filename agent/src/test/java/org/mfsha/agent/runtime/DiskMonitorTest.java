@@ -10,9 +10,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.Views;
-import org.mfsha.agent.transport.Await;
+import org.mfsha.agent.monitoring.DiskMonitor;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.node.testing.Await;
 
 final class DiskMonitorTest {
     @TempDir

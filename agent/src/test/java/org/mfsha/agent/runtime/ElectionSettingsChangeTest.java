@@ -11,12 +11,12 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.storage.ElectionSettings;
-import org.mfsha.agent.storage.ElectionSettingsFile;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.node.storage.ElectionSettings;
+import org.mfsha.node.storage.ElectionSettingsFile;
 
 final class ElectionSettingsChangeTest {
     private static final ElectionSettings THREE = new ElectionSettings(List.of("a", "b", "c"), 500);

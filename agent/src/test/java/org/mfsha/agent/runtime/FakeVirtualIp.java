@@ -7,20 +7,20 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.config.Subnet;
-import org.mfsha.agent.config.VirtualIpConfig;
-import org.mfsha.agent.messages.ClientConnection;
-import org.mfsha.agent.serving.vip.Announcements;
-import org.mfsha.agent.serving.vip.MasterConnections;
-import org.mfsha.agent.serving.vip.MasterEndpoint;
-import org.mfsha.agent.serving.vip.MasterFirewall;
-import org.mfsha.agent.serving.vip.MasterListeners;
-import org.mfsha.agent.serving.vip.SourceAddress;
-import org.mfsha.agent.serving.vip.StandbyPorts;
-import org.mfsha.agent.serving.vip.VirtualIp;
-import org.mfsha.agent.serving.vip.VirtualIpLinks;
+import org.mfsha.agent.network.messages.ClientConnection;
+import org.mfsha.agent.vip.Announcements;
+import org.mfsha.agent.vip.MasterConnections;
+import org.mfsha.agent.vip.MasterEndpoint;
+import org.mfsha.agent.vip.MasterFirewall;
+import org.mfsha.agent.vip.MasterListeners;
+import org.mfsha.agent.vip.SourceAddress;
+import org.mfsha.agent.vip.StandbyPorts;
+import org.mfsha.agent.vip.VirtualIp;
+import org.mfsha.agent.vip.VirtualIpLinks;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.node.config.Subnet;
+import org.mfsha.node.config.VirtualIpConfig;
 
 /** A virtual IP that only records the calls. It does not provide the recovery proxy. Thread-safe. */
 final class FakeVirtualIp

@@ -8,11 +8,9 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.Views;
-import org.mfsha.agent.messages.PeerStatus;
-import org.mfsha.agent.status.Role;
+import org.mfsha.agent.network.messages.PeerStatus;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
@@ -20,6 +18,8 @@ import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.node.status.Role;
+import org.mfsha.node.storage.Maintenance;
 
 class HeartbeatBuilderTest {
     @TempDir

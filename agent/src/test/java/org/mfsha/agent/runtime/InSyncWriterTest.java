@@ -11,10 +11,11 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.Views;
-import org.mfsha.agent.storage.InSyncFile;
-import org.mfsha.agent.transport.Await;
+import org.mfsha.agent.monitoring.DiskMonitor;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.node.storage.InSyncFile;
+import org.mfsha.node.testing.Await;
 
 final class InSyncWriterTest {
     @Test

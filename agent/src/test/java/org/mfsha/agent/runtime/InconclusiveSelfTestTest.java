@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.runtime.CandidateFixture.Settings;
-import org.mfsha.agent.transport.Await;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
+import org.mfsha.node.testing.Await;
 
 /** Tests a standby that has loaded the interposer, although its self-test had no result. */
 final class InconclusiveSelfTestTest {

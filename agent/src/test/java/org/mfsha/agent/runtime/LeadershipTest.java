@@ -19,9 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.EventQueue;
-import org.mfsha.agent.messages.ClientConnection;
+import org.mfsha.agent.network.messages.ClientConnection;
 import org.mfsha.agent.runtime.CandidateFixture.Settings;
-import org.mfsha.agent.transport.Await;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -30,6 +29,7 @@ import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.SyncStandbys;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.testing.Await;
 
 /** Tests the actions of the core from a successful takeover until the node has stopped serving. */
 final class LeadershipTest {

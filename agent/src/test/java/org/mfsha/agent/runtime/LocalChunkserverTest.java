@@ -8,12 +8,12 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.Views;
-import org.mfsha.agent.status.NodeReport;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.Status;
-import org.mfsha.agent.status.StatusExamples;
-import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.core.election.Coordinator.LeaderStage;
+import org.mfsha.node.status.NodeReport;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.Status;
+import org.mfsha.node.status.StatusExamples;
+import org.mfsha.node.status.TakeoverRecord;
 
 final class LocalChunkserverTest {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");

@@ -13,7 +13,7 @@ import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.mfsha.agent.transport.Await;
+import org.mfsha.node.testing.Await;
 
 final class LogWriterTest {
     private static final int MESSAGES = 3_000;

@@ -7,7 +7,7 @@ import java.util.logging.Level;
 import java.util.logging.LogManager;
 import java.util.logging.LogRecord;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.ChildJvm;
+import org.mfsha.node.testing.ChildJvm;
 
 final class LoggingTest {
     @Test

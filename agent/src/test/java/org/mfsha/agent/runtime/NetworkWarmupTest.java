@@ -9,10 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.crypto.ClusterKey;
-import org.mfsha.agent.crypto.KeyRing;
-import org.mfsha.agent.transport.RecordingProxy;
-import org.mfsha.agent.transport.StreamLimits;
+import org.mfsha.agent.network.crypto.KeyRing;
+import org.mfsha.agent.network.transport.RecordingProxy;
+import org.mfsha.agent.network.transport.StreamLimits;
+import org.mfsha.node.key.ClusterKey;
 
 final class NetworkWarmupTest {
     private final List<RecordingProxy> proxies = new ArrayList<>();

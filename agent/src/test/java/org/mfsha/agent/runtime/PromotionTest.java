@@ -19,17 +19,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.InstalledConfig;
-import org.mfsha.agent.config.ElectionMode;
 import org.mfsha.agent.runtime.CandidateFixture.Settings;
-import org.mfsha.agent.status.RecordJson;
-import org.mfsha.agent.status.TakeoverRecord;
-import org.mfsha.agent.transport.Await;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.config.ElectionMode;
+import org.mfsha.node.status.RecordJson;
+import org.mfsha.node.status.TakeoverRecord;
+import org.mfsha.node.testing.Await;
 
 /** Tests the actions of the core from {@link Action.StartServing} until the takeover has succeeded or failed. */
 final class PromotionTest {

@@ -9,11 +9,11 @@ import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.config.ElectionMode;
 import org.mfsha.agent.runtime.CandidateFixture.Settings;
-import org.mfsha.agent.storage.FinalPositionFile;
-import org.mfsha.agent.transport.Await;
 import org.mfsha.core.history.Position;
+import org.mfsha.node.config.ElectionMode;
+import org.mfsha.node.storage.FinalPositionFile;
+import org.mfsha.node.testing.Await;
 
 /** Tests the evidence that an agent leaves at its shutdown for the next takeover. */
 final class ShutdownTest {

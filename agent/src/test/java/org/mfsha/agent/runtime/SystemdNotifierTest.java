@@ -18,12 +18,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.DiskProbe;
 import org.mfsha.agent.cluster.Views;
-import org.mfsha.agent.status.Role;
-import org.mfsha.agent.transport.Await;
 import org.mfsha.core.NodeKind;
 import org.mfsha.linux.LinuxException;
 import org.mfsha.linux.NativeSocket;
 import org.mfsha.linux.ServiceManager;
+import org.mfsha.node.status.Role;
+import org.mfsha.node.testing.Await;
 
 /** Tests the notifications to systemd, with a real socket in place of the service manager. */
 final class SystemdNotifierTest {

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.transport.Await;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.Processes;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.testing.Await;
+import org.mfsha.node.workers.Workers;
 
 final class ThreadFailuresTest {
     private final AtomicInteger exits = new AtomicInteger();

@@ -17,8 +17,9 @@ import org.mfsha.lab.system.Commands;
  */
 record Origin(String commit, String product, String processors, long memoryGib, String kernel, Map<?, ?> versions) {
     private static final String PRODUCT =
-            "core/src/main moosefs/src/main linux/src/main agent/src/main native bin/mfsha"
-                    + " pom.xml core/pom.xml moosefs/pom.xml linux/pom.xml agent/pom.xml packaging/mfsha.cfg.dist";
+            "core/src/main moosefs/src/main linux/src/main node/src/main agent/src/main cli/src/main native bin/mfsha"
+                    + " pom.xml core/pom.xml moosefs/pom.xml linux/pom.xml node/pom.xml agent/pom.xml cli/pom.xml"
+                    + " packaging/mfsha.cfg.dist";
 
     /**
      * Describes this machine and checkout.

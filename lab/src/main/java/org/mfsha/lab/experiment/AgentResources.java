@@ -68,7 +68,7 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
         }
     }
 
-    private static final String HISTORY_ROW = "org.mfsha.agent.status.TakeoverRecord";
+    private static final String HISTORY_ROW = "org.mfsha.node.status.TakeoverRecord";
 
     /**
      * The tables that grow in a soak test: the class of a row, and the bytes that one row retains. These are the

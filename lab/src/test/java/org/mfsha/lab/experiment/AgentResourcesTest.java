@@ -39,7 +39,7 @@ final class AgentResourcesTest {
     private static List<AgentResources> historyGrowingBy(long step) {
         return LongStream.range(0, 8)
                 .map(index -> AgentResources.historyRows(
-                        "1: %d 64 org.mfsha.agent.status.TakeoverRecord".formatted(step * index)))
+                        "1: %d 64 org.mfsha.node.status.TakeoverRecord".formatted(step * index)))
                 .mapToObj(rows -> new AgentResources(1, Map.of(Kind.HISTORY_ROWS, rows)))
                 .toList();
     }

@@ -17,19 +17,25 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
-import org.mfsha.agent.config.ByteSize;
-import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.Key;
-import org.mfsha.agent.status.ArchiveStatus;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.storage.ReplicaDirStore;
-import org.mfsha.agent.storage.SyncedCheckpoint;
-import org.mfsha.agent.workers.Failures;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.node.archive.Archive;
+import org.mfsha.node.archive.Branch;
+import org.mfsha.node.archive.Catalogue;
+import org.mfsha.node.archive.ReplicaDirScanner;
+import org.mfsha.node.archive.Segment;
+import org.mfsha.node.archive.Timeline;
+import org.mfsha.node.config.ByteSize;
+import org.mfsha.node.config.Config;
+import org.mfsha.node.config.Key;
+import org.mfsha.node.status.ArchiveStatus;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.storage.ReplicaDirStore;
+import org.mfsha.node.storage.SyncedCheckpoint;
+import org.mfsha.node.workers.Failures;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Periodically archives changelog entries and checkpoints and prunes the archive, on a thread with the lowest CPU

@@ -14,10 +14,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.mfsha.agent.config.ByteSize;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.workers.Failures;
+import org.mfsha.node.archive.Archive;
+import org.mfsha.node.archive.Branch;
+import org.mfsha.node.archive.Segment;
+import org.mfsha.node.archive.Timeline;
+import org.mfsha.node.config.ByteSize;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.workers.Failures;
 
 /**
  * Deletes the files that {@link Retention} selects, after checking that the newest checkpoint and the entries after it

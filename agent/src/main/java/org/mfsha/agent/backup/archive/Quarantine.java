@@ -10,14 +10,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.mfsha.agent.storage.FileTrees;
-import org.mfsha.agent.storage.Ownership;
-import org.mfsha.agent.storage.QuarantineMarker;
-import org.mfsha.agent.storage.ReplicaDirStore;
-import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.files.Directories;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.node.archive.Archive;
+import org.mfsha.node.archive.ReplicaDirScanner;
+import org.mfsha.node.archive.Segment;
+import org.mfsha.node.archive.Timeline;
+import org.mfsha.node.storage.FileTrees;
+import org.mfsha.node.storage.Ownership;
+import org.mfsha.node.storage.QuarantineMarker;
+import org.mfsha.node.storage.ReplicaDirStore;
+import org.mfsha.node.workers.Failures;
 
 /**
  * Processes quarantined directories in the archive, named {@code NAME-TIME-LABEL}, and the leader logs of earlier

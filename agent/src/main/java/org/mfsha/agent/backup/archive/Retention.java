@@ -6,6 +6,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.mfsha.node.archive.Segment;
+import org.mfsha.node.archive.Timeline;
 
 /**
  * Selects the files to delete from an archive. Has no side effects.

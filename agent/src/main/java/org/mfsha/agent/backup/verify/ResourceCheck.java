@@ -3,7 +3,7 @@ package org.mfsha.agent.backup.verify;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.mfsha.agent.master.MemoryRequirement;
+import org.mfsha.node.installation.MemoryRequirement;
 
 /** Checks whether this host has enough memory and disk space for a temporary second copy of the metadata. */
 final class ResourceCheck {

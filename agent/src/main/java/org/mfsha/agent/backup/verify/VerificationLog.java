@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.status.RecordFile;
-import org.mfsha.agent.status.Verification;
+import org.mfsha.node.status.RecordFile;
+import org.mfsha.node.status.Verification;
 
 /** Persists the results of this node's verifications, except for skipped ones. Thread-safe. */
 public final class VerificationLog {

@@ -18,14 +18,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.mfsha.agent.master.MasterLauncher;
-import org.mfsha.agent.master.OfflineRestore;
-import org.mfsha.agent.master.OfflineRestore.RestorePriority;
-import org.mfsha.agent.status.Verification;
-import org.mfsha.agent.storage.FileTrees;
-import org.mfsha.agent.storage.ReplicaDirStore;
-import org.mfsha.agent.storage.progress.FileReadTracker;
-import org.mfsha.agent.storage.progress.Progress;
-import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.compare.ComparisonResult;
 import org.mfsha.moosefs.compare.Divergence;
 import org.mfsha.moosefs.compare.MetadataComparison;
@@ -38,6 +30,14 @@ import org.mfsha.moosefs.wire.CheckpointDownload;
 import org.mfsha.moosefs.wire.DownloadLimit;
 import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.MooseVersion;
+import org.mfsha.node.installation.OfflineRestore;
+import org.mfsha.node.installation.OfflineRestore.RestorePriority;
+import org.mfsha.node.status.Verification;
+import org.mfsha.node.storage.FileTrees;
+import org.mfsha.node.storage.ReplicaDirStore;
+import org.mfsha.node.storage.progress.FileReadTracker;
+import org.mfsha.node.storage.progress.Progress;
+import org.mfsha.node.workers.Failures;
 
 /**
  * Verifies a replica by rebuilding it to a version that the leader has saved and comparing the two checkpoints. The

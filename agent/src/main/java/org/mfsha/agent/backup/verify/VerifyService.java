@@ -17,12 +17,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.status.Verification;
-import org.mfsha.agent.storage.progress.Progress;
-import org.mfsha.agent.workers.Failures;
-import org.mfsha.agent.workers.Workers;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.status.Verification;
+import org.mfsha.node.storage.progress.Progress;
+import org.mfsha.node.workers.Failures;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Runs replica verifications periodically and on demand, one at a time, on a thread with the lowest CPU priority.

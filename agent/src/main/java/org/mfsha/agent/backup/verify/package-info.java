@@ -2,9 +2,9 @@
  * Verifies that a standby's replica matches the leader's metadata.
  *
  * <p>Verification runs once a day and on {@code mfsha verify}. {@link org.mfsha.agent.backup.verify.Verifier} requests
- * a checkpoint from the leader ({@link org.mfsha.agent.master.SaveRequest}) and downloads it. It then rebuilds this
- * node's replica (checkpoint and changelog) to exactly that version with an unmodified {@code mfsmaster restore}, which
- * needs no network, and compares the two files section by section
+ * a checkpoint from the leader ({@link org.mfsha.node.installation.SaveRequest}) and downloads it. It then rebuilds
+ * this node's replica (checkpoint and changelog) to exactly that version with an unmodified {@code mfsmaster restore},
+ * which needs no network, and compares the two files section by section
  * ({@link org.mfsha.moosefs.compare.MetadataComparison}). {@link org.mfsha.agent.backup.verify.VerifyService} runs one
  * verification at a time, at the lowest priority, and records the results in
  * {@link org.mfsha.agent.backup.verify.VerificationLog}.

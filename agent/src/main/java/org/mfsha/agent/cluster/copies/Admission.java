@@ -15,10 +15,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.workers.Failures;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.copies.CopyCheck.Outcome;
 import org.mfsha.moosefs.copies.SuspectCopies;
@@ -26,6 +22,10 @@ import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.ChunkserverProbe;
 import org.mfsha.moosefs.wire.MooseConstants;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.workers.Failures;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Lets a chunkserver register with this leader's mfsmaster when its suspect copies have been checked and repaired. One

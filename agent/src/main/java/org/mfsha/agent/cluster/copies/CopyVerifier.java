@@ -20,11 +20,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.KnownChunkservers;
-import org.mfsha.agent.requests.RequestHandlers;
-import org.mfsha.agent.requests.Requester;
-import org.mfsha.agent.requests.Requests;
-import org.mfsha.agent.workers.Workers;
+import org.mfsha.agent.network.requests.RequestHandlers;
+import org.mfsha.agent.network.requests.Requester;
+import org.mfsha.agent.network.requests.Requests;
 import org.mfsha.core.NodeId;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.copies.CopyCheck;
@@ -35,6 +33,8 @@ import org.mfsha.moosefs.files.ChangelogOperation;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.node.storage.KnownChunkservers;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Maintains a candidate's {@link SuspectCopies} in every role: follows the changelog, watches the chunkservers, and

@@ -12,15 +12,15 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.mfsha.agent.requests.Requester;
-import org.mfsha.agent.requests.Requests;
-import org.mfsha.agent.workers.Failures;
-import org.mfsha.agent.workers.Workers;
+import org.mfsha.agent.network.requests.Requester;
+import org.mfsha.agent.network.requests.Requests;
 import org.mfsha.core.NodeId;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.copies.SuspectCopies;
 import org.mfsha.moosefs.copies.SuspectCopies.Group;
 import org.mfsha.moosefs.copies.SuspectCopies.Knowledge;
+import org.mfsha.node.workers.Failures;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Passes the knowledge about suspect copies to an agent that starts: from the agents that have kept running, or else

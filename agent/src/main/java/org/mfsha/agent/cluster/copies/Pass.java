@@ -16,13 +16,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import org.mfsha.agent.workers.Failures;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.copies.CopyCheck;
 import org.mfsha.moosefs.copies.CopyCheck.Outcome;
 import org.mfsha.moosefs.wire.ChunkCopies;
 import org.mfsha.moosefs.wire.ChunkserverProbe;
+import org.mfsha.node.workers.Failures;
+import org.mfsha.node.workers.Workers;
 
 /** Checks some suspect copies of one chunkserver once, several at a time. */
 final class Pass {

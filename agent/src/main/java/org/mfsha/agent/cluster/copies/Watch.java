@@ -7,11 +7,11 @@ import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.util.Optional;
-import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.copies.SuspectCopies;
 import org.mfsha.moosefs.wire.ChunkserverProbe;
 import org.mfsha.moosefs.wire.MooseConstants;
+import org.mfsha.node.storage.KnownChunkservers;
 
 /** Keeps a connection to one chunkserver, whose end reveals that its host may have lost power. Thread-safe. */
 final class Watch {

@@ -17,12 +17,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import org.mfsha.agent.workers.Failures;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.wire.MetaloggerClient;
 import org.mfsha.moosefs.wire.MetaloggerEvent;
+import org.mfsha.node.workers.Failures;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Receives changelog entries from one mfsmaster over the metalogger protocol and appends them to a sink, until closed.

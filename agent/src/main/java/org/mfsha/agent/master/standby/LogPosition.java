@@ -2,10 +2,10 @@ package org.mfsha.agent.master.standby;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.node.storage.ReplicaDirStore;
 
 /**
  * Holds the lineage and the reported position of a {@link ReplicaLog}. Any thread may read them without blocking; the

@@ -21,12 +21,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.LongConsumer;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.storage.RejectedEntries;
-import org.mfsha.agent.storage.ReplicaDirStore;
-import org.mfsha.agent.storage.SyncedCheckpoint;
-import org.mfsha.agent.storage.TakeoverMarker;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.linux.ProcessState;
@@ -45,6 +39,12 @@ import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.takeover.replay.CheckpointRepair;
 import org.mfsha.moosefs.takeover.replay.RejectedEntry;
 import org.mfsha.moosefs.takeover.replay.ReplayFilter;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.storage.RejectedEntries;
+import org.mfsha.node.storage.ReplicaDirStore;
+import org.mfsha.node.storage.SyncedCheckpoint;
+import org.mfsha.node.storage.TakeoverMarker;
 
 /**
  * A hot standby: an mfsmaster that has loaded a replica and that the gate blocks at the end of its changelog. This

@@ -10,9 +10,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import org.mfsha.agent.master.MasterLauncher;
-import org.mfsha.agent.master.OfflineRestore;
-import org.mfsha.agent.storage.FileTrees;
-import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogReader;
 import org.mfsha.moosefs.files.MetadataFile;
@@ -20,6 +17,9 @@ import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirSource;
 import org.mfsha.moosefs.layout.FileChunks;
 import org.mfsha.moosefs.takeover.commands.MetadataSource;
+import org.mfsha.node.installation.OfflineRestore;
+import org.mfsha.node.storage.FileTrees;
+import org.mfsha.node.storage.ReplicaDirStore;
 
 /**
  * Reads the changelog and the earlier states of a standby's metadata. For any state other than that of the checkpoint,

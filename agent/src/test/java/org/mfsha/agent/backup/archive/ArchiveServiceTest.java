@@ -19,16 +19,19 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.TestConfig;
-import org.mfsha.agent.storage.DiskTrace;
-import org.mfsha.agent.storage.FileTrees;
-import org.mfsha.agent.storage.ReplicaDirStore;
-import org.mfsha.agent.storage.SyncedCheckpoint;
-import org.mfsha.agent.storage.TestOwnership;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.node.archive.Archive;
+import org.mfsha.node.archive.ArchiveFixtures;
+import org.mfsha.node.archive.Segment;
+import org.mfsha.node.config.Config;
+import org.mfsha.node.config.TestConfig;
+import org.mfsha.node.storage.DiskTrace;
+import org.mfsha.node.storage.FileTrees;
+import org.mfsha.node.storage.ReplicaDirStore;
+import org.mfsha.node.storage.SyncedCheckpoint;
+import org.mfsha.node.storage.TestOwnership;
 
 /**
  * Tests {@link ArchiveService}. Initially the node's replica has a checkpoint at version 10 and entries up to version

@@ -12,11 +12,16 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.ProblemId;
-import org.mfsha.agent.storage.ReplicaDirStore;
-import org.mfsha.agent.storage.TestOwnership;
 import org.mfsha.core.history.Lineage;
+import org.mfsha.node.archive.Archive;
+import org.mfsha.node.archive.ArchiveFixtures;
+import org.mfsha.node.archive.Branch;
+import org.mfsha.node.archive.ReplicaDirScanner;
+import org.mfsha.node.archive.Timeline;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.storage.ReplicaDirStore;
+import org.mfsha.node.storage.TestOwnership;
 
 class PrunerTest {
     private static final Lineage LINEAGE = ArchiveFixtures.lineage(1);

@@ -14,11 +14,17 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.storage.Ownership;
-import org.mfsha.agent.storage.QuarantineMarker;
-import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.zstd.ZstdInput;
+import org.mfsha.node.archive.Archive;
+import org.mfsha.node.archive.ArchiveFixtures;
+import org.mfsha.node.archive.Branch;
+import org.mfsha.node.archive.Catalogue;
+import org.mfsha.node.archive.ReplicaDirScanner;
+import org.mfsha.node.archive.Segment;
+import org.mfsha.node.storage.Ownership;
+import org.mfsha.node.storage.QuarantineMarker;
+import org.mfsha.node.storage.ReplicaDirStore;
 
 class QuarantineIT {
     private static final Lineage FIRST_EPOCH = ArchiveFixtures.lineage(1);

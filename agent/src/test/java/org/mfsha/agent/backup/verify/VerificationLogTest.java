@@ -9,8 +9,8 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.status.Verification;
-import org.mfsha.agent.status.Verification.Result;
+import org.mfsha.node.status.Verification;
+import org.mfsha.node.status.Verification.Result;
 
 class VerificationLogTest {
     @TempDir

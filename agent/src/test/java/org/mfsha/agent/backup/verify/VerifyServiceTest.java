@@ -18,12 +18,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.status.Problem;
-import org.mfsha.agent.status.Verification;
-import org.mfsha.agent.status.Verification.Result;
-import org.mfsha.agent.storage.progress.Progress;
-import org.mfsha.agent.transport.Await;
 import org.mfsha.moosefs.wire.Route;
+import org.mfsha.node.status.Problem;
+import org.mfsha.node.status.Verification;
+import org.mfsha.node.status.Verification.Result;
+import org.mfsha.node.storage.progress.Progress;
+import org.mfsha.node.testing.Await;
 
 @Timeout(60)
 class VerifyServiceTest {

@@ -22,11 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.cluster.KnownChunkservers;
-import org.mfsha.agent.requests.InMemoryRequester;
-import org.mfsha.agent.requests.RequestHandlers;
-import org.mfsha.agent.transport.Await;
-import org.mfsha.agent.workers.Workers;
+import org.mfsha.agent.network.requests.InMemoryRequester;
+import org.mfsha.agent.network.requests.RequestHandlers;
 import org.mfsha.core.NodeId;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.copies.SuspectCopies.Group;
@@ -36,6 +33,9 @@ import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.ChunkserverList.Disks;
 import org.mfsha.moosefs.wire.MooseVersion;
+import org.mfsha.node.storage.KnownChunkservers;
+import org.mfsha.node.testing.Await;
+import org.mfsha.node.workers.Workers;
 
 final class AdmissionTest implements Admission.Master {
     private static final int OLD = 1;

@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.master.MasterLauncher;
-import org.mfsha.agent.master.OfflineRestore.RestorePriority;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.NativeFunction;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.node.installation.OfflineRestore.RestorePriority;
 
 /** Offers a real mfsmaster an emergency file, in a private mount so that no other mfsmaster or agent sees it. */
 @Tag("moosefs")

@@ -18,17 +18,17 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.TestConfig;
-import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterLauncher.Kernel;
-import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.linux.FileDescriptor;
 import org.mfsha.linux.NativeFunction;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
+import org.mfsha.node.config.Config;
+import org.mfsha.node.config.TestConfig;
+import org.mfsha.node.config.VirtualIpConfig;
+import org.mfsha.node.storage.ReplicaDirStore;
 
 /**
  * Provides an isolated host for a real mfsmaster under the real guard: a private network namespace with one interface,

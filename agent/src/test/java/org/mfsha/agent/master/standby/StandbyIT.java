@@ -26,13 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.leader.ReplayBarrier;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
-import org.mfsha.agent.requests.Requests;
-import org.mfsha.agent.serving.ReplayBarrier;
-import org.mfsha.agent.storage.DiskTrace;
-import org.mfsha.agent.storage.SyncedCheckpoint;
-import org.mfsha.agent.transport.Await;
+import org.mfsha.agent.network.requests.Requests;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
@@ -45,6 +42,9 @@ import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.takeover.replay.CheckpointRepair;
+import org.mfsha.node.storage.DiskTrace;
+import org.mfsha.node.storage.SyncedCheckpoint;
+import org.mfsha.node.testing.Await;
 
 /** Tests a standby with the real mfsmaster, gate and guard. */
 @Tag("moosefs")

@@ -1,9 +1,0 @@
-package org.mfsha.agent.cli;
-
-import picocli.CommandLine.Mixin;
-
-/** A command that needs the configuration file, and usually the agent, of this host. */
-abstract class AgentCommand extends BaseCommand {
-    @Mixin
-    AgentOptions agent;
-}

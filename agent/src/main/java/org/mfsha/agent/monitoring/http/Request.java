@@ -1,0 +1,63 @@
+package org.mfsha.agent.monitoring.http;
+
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The parts of an HTTP request that the server uses.
+ *
+ * @param method the HTTP method in upper case
+ * @param path the path without the query string
+ * @param query the decoded query parameters; if a name is repeated, the last value is used
+ * @param canonicalUrl the full URL of the request, with this host's IP address in place of the host name
+ * @param host the {@code Host} header, which may include a port
+ * @param origin the {@code Origin} header, which a browser sets to the origin of the requesting page
+ */
+record Request(
+        String method,
+        String path,
+        Map<String, String> query,
+        String canonicalUrl,
+        Optional<String> host,
+        Optional<String> origin) {
+    Request {
+        query = Map.copyOf(query);
+    }
+
+    /**
+     * Parses a query string.
+     *
+     * @throws IllegalArgumentException if the percent-encoding is invalid
+     */
+    static Map<String, String> parseQuery(String text) {
+        Map<String, String> query = new HashMap<>();
+        for (String part : text.split("&", -1)) {
+            int equals = part.indexOf('=');
+            if (equals > 0) {
+                query.put(decode(part.substring(0, equals)), decode(part.substring(equals + 1)));
+            }
+        }
+        return query;
+    }
+
+    private static String decode(String text) {
+        return URLDecoder.decode(text, StandardCharsets.UTF_8);
+    }
+
+    /**
+     * Returns the value of a numeric query parameter, or empty if the parameter is absent.
+     *
+     * @throws IllegalArgumentException if the value is not a non-negative integer
+     */
+    Optional<Long> numberParameter(String name) {
+        Optional<String> text = Optional.ofNullable(query.get(name));
+        if (text.isPresent() && !text.get().matches("\\d{1,18}")) {
+            throw new IllegalArgumentException("invalid parameter " + name + "=" + text.get()
+                    + ": expected a non-negative integer, for example " + name + "=1000");
+        }
+        return text.map(Long::parseLong);
+    }
+}

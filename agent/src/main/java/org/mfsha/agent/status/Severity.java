@@ -1,8 +1,0 @@
-package org.mfsha.agent.status;
-
-/** The severity of a problem, declared from most to least severe. It follows from the {@link Impact}. */
-public enum Severity {
-    CRITICAL,
-    WARNING,
-    NOTE
-}

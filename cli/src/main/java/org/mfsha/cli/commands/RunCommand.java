@@ -1,0 +1,30 @@
+package org.mfsha.cli.commands;
+
+import java.util.function.ToIntFunction;
+import org.mfsha.node.config.Config;
+import org.mfsha.node.config.ConfigException;
+import org.mfsha.node.config.ConfigReader;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(
+        name = "run",
+        description = "Run this node's agent in the foreground. Normally systemd runs this command as mfsha.service.")
+final class RunCommand extends BaseCommand {
+    private final ToIntFunction<Config> daemon;
+
+    @Mixin
+    private AgentOptions agentOptions;
+
+    RunCommand(ToIntFunction<Config> daemon) {
+        this.daemon = daemon;
+    }
+
+    @Override
+    public Integer call() throws CommandException, ConfigException {
+        Config config = new ConfigReader().read(agentOptions.configFile());
+        config.warnings().forEach(warning -> spec.commandLine().getErr().println("mfsha: warning: " + warning));
+        spec.commandLine().getErr().flush();
+        return daemon.applyAsInt(config);
+    }
+}

@@ -1,0 +1,30 @@
+package org.mfsha.cli.commands;
+
+import java.time.Duration;
+import org.mfsha.node.control.ExitStatus;
+import org.mfsha.node.control.OperationType;
+
+/**
+ * Base class for commands that run one agent operation and print its result.
+ *
+ * @param <Q> the type of the request
+ */
+abstract class SimpleCommand<Q extends Record> extends AgentCommand {
+    private final OperationType<Q, String> type;
+    private final Duration timeout;
+
+    /** @param timeout the maximum time to wait for the agent's reply */
+    SimpleCommand(OperationType<Q, String> type, Duration timeout) {
+        this.type = type;
+        this.timeout = timeout;
+    }
+
+    /** Builds the request from the command line. */
+    abstract Q request();
+
+    @Override
+    public final Integer call() throws CommandException {
+        out().println(agent.request(type, request(), timeout));
+        return ExitStatus.OK;
+    }
+}

@@ -1,0 +1,136 @@
+package org.mfsha.cli.commands;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.mfsha.node.checks.StartCheck;
+import org.mfsha.node.config.Config;
+import org.mfsha.node.config.ConfigException;
+import org.mfsha.node.config.ConfigReader;
+import org.mfsha.node.config.Host;
+import org.mfsha.node.control.Api;
+import org.mfsha.node.control.ExitStatus;
+import org.mfsha.node.status.Disruption;
+import org.mfsha.node.status.Risk;
+import org.mfsha.node.status.RiskRule;
+import org.mfsha.node.status.Status;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+        name = "step-down",
+        description = "Prepare this node for a restart of its agent or host. If the node is the leader, a "
+                + "switchover is performed. The command waits for up to ten minutes while another node restarts, "
+                + "or while chunks may depend on the chunkservers of this host. It fails if clients "
+                + "would have to wait for this node, or if the agent would not start again with the current "
+                + "configuration.")
+final class StepDownCommand extends AgentCommand {
+    private static final Duration PERMIT_REQUEST_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration SWITCHOVER_TIMEOUT = Duration.ofSeconds(60);
+
+    /** Long enough for several nodes to load their metadata one after another. */
+    private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(10);
+
+    /**
+     * How often the command checks again before it refuses to cause an outage. This node may learn a few heartbeats
+     * later than the leader that another node has returned.
+     */
+    private static final int POLLS_BEFORE_REFUSAL = 2;
+
+    @Mixin
+    private OutageOption outage;
+
+    @Option(
+            names = "--agent-only",
+            description = "only the agent will be restarted, so a chunkserver on this host keeps running")
+    private boolean agentOnly;
+
+    /**
+     * The status at the time when this node was allowed to restart, and what the cluster lacks during the restart, such
+     * as a standby that can take over.
+     */
+    private record Clearance(Status status, List<Risk> risks) {
+        boolean needsSwitchover() {
+            return status.leader().equals(Optional.of(status.node()))
+                    && risks.stream().noneMatch(risk -> risk.kind() == Risk.Kind.MASTER);
+        }
+    }
+
+    @Override
+    public Integer call() throws CommandException, ConfigException, InterruptedException {
+        Config config = new ConfigReader().read(agent.configFile());
+        requireStartable(config);
+        var polling = new Polling(out(), WAIT_TIMEOUT);
+        Clearance clearance = awaitClearance(polling);
+        if (clearance.needsSwitchover()) {
+            agent.requireLoginAtOwnAddress();
+            var request = new Api.Switchover(Optional.empty(), /* force= */ false, /* dryRun= */ false);
+            out().println(agent.request(Api.SWITCHOVER, request, SWITCHOVER_TIMEOUT));
+            clearance = awaitClearance(polling); // The new leader has to grant the permit again.
+        }
+        if (clearance.needsSwitchover()) {
+            throw new CommandException(ExitStatus.FAILED, "this node has become the leader again: repeat the command");
+        }
+        List<Risk> risks = clearance.risks();
+        out().println(clearance.status().node() + " can now be restarted"
+                + (risks.isEmpty() ? " safely" : ". Until its agent runs again, " + Risk.describe(risks)));
+        return ExitStatus.OK;
+    }
+
+    /** Runs the check in this process, because after an upgrade the running agent is still the old version. */
+    private static void requireStartable(Config config) throws CommandException {
+        List<String> blockers = StartCheck.blockers(config);
+        if (!blockers.isEmpty()) {
+            throw new CommandException(
+                    ExitStatus.FAILED,
+                    "do not restart this node, because the next start of its agent would fail: "
+                            + String.join("; ", blockers));
+        }
+    }
+
+    /** Polls until this node has the restart permit, and its restart causes no outage that was not accepted. */
+    private Clearance awaitClearance(Polling polling) throws CommandException, InterruptedException {
+        var request = new Api.Restart(Optional.of(outage.isAllowed()));
+        int refusals = 0;
+        while (true) {
+            Api.PermitDecision permit = agent.request(Api.RESTART_PERMIT, request, PERMIT_REQUEST_TIMEOUT);
+            if (!permit.granted()) {
+                polling.pause("waiting for a restart permit: " + permit.waitReason());
+                continue;
+            }
+            Clearance clearance = assess();
+            List<Risk> outages = outage.unaccepted(clearance.risks());
+            if (outages.isEmpty()) {
+                return clearance;
+            }
+            if (outages.stream().allMatch(risk -> risk.kind() == Risk.Kind.CHUNK_COPIES)) {
+                polling.pause("waiting for MooseFS: " + Risk.describe(outages)
+                        + ". Add --agent-only if the host keeps running, or --allow-outage");
+            } else if (refusals++ < POLLS_BEFORE_REFUSAL) {
+                polling.pause();
+            } else {
+                outage.check(outages);
+            }
+        }
+    }
+
+    private Clearance assess() throws CommandException {
+        RiskRule rule = agent.risks();
+        Status status = rule.status();
+        // No node grants restart permits during a pause, so several nodes could restart at once.
+        if (status.pause().isPresent()) {
+            throw new CommandException(
+                    ExitStatus.FAILED,
+                    "failover is paused, so no agent should be restarted; run `mfsha resume` to end the pause");
+        }
+        Set<String> addresses = agentOnly
+                ? Set.of()
+                : Host.local().addresses().stream()
+                        .map(own -> own.address().getHostAddress())
+                        .collect(Collectors.toSet());
+        return new Clearance(status, rule.risksOf(new Disruption.Stop(status.node(), addresses)));
+    }
+}

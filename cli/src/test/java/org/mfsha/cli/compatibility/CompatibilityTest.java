@@ -1,0 +1,217 @@
+package org.mfsha.cli.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.backup.verify.VerificationLog;
+import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.monitoring.http.Metrics;
+import org.mfsha.agent.network.crypto.DatagramSecurity;
+import org.mfsha.agent.network.crypto.DecryptResult;
+import org.mfsha.agent.network.crypto.KeyRing;
+import org.mfsha.agent.network.messages.MessageTypes;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.Position;
+import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.node.archive.Catalogue;
+import org.mfsha.node.archive.Segment;
+import org.mfsha.node.config.Config;
+import org.mfsha.node.config.ConfigReader;
+import org.mfsha.node.config.FakeHost;
+import org.mfsha.node.config.SettingsFile;
+import org.mfsha.node.config.SharedConfig;
+import org.mfsha.node.key.KeyFile;
+import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.status.RecordJson;
+import org.mfsha.node.status.Status;
+import org.mfsha.node.status.TakeoverRecord;
+import org.mfsha.node.storage.Dissolution;
+import org.mfsha.node.storage.ElectionSettingsFile;
+import org.mfsha.node.storage.FinalPositionFile;
+import org.mfsha.node.storage.InSyncFile;
+import org.mfsha.node.storage.IncarnationNumber;
+import org.mfsha.node.storage.Maintenance;
+import org.mfsha.node.storage.VoterStateFile;
+
+/**
+ * Checks the promises of docs/reference/platforms.md against the data in {@code
+ * src/test/resources/previous-release}. Only a release replaces that data. Start a lab with {@code --layout PAIR}, and
+ * set {@code MFSHA_LAB_HOME=/var/tmp/lab}, because the changelog contains the paths of the mounts. Write a file, apply
+ * new exports, switch over twice, verify m2, put it into maintenance mode, and save the same files from m2. Write the
+ * files that this does not produce with the classes that read them here.
+ */
+final class CompatibilityTest {
+    private final Path release = Path.of(System.getProperty("mfsha.root"), "node/src/test/resources/previous-release");
+
+    @Test
+    void acceptsConfigurationWithEveryKeyOfInternalElection() throws Exception {
+        Config config = new ConfigReader(new FakeHost()).read(release.resolve("mfsha.cfg"));
+
+        assertThat(config.cluster().self().name()).isEqualTo("m1");
+        assertThat(config.warnings()).noneMatch(warning -> warning.message().contains("is ignored"));
+    }
+
+    @Test
+    void readsDataDirectory(@TempDir Path data) throws Exception {
+        Path stored = release.resolve("data");
+        try (Stream<Path> files = Files.walk(stored)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, data.resolve(stored.relativize(file).toString()), StandardCopyOption.REPLACE_EXISTING);
+            }
+        }
+
+        assertThat(new VoterStateFile(data.resolve("voter-state"))
+                        .loadAtStartup(data)
+                        .promised())
+                .isEqualTo(3);
+        assertThat(new InSyncFile(data.resolve("in-sync")).load().nodes())
+                .extracting(NodeId::name)
+                .contains("m2");
+        assertThat(new ElectionSettingsFile(data.resolve("election-settings")).load())
+                .isPresent();
+        assertThat(Maintenance.open(data.resolve("maintenance"), "m2").blocker())
+                .isPresent();
+        assertThat(DurableFile.read(data.resolve("superseded-nodes"))).contains(List.of("old1", "old2"));
+        assertThat(SharedConfig.decode(
+                                DurableFile.read(data.resolve("moosefs-config")).orElseThrow())
+                        .text(SettingsFile.EXPORTS))
+                .isEqualTo("* / rw\n");
+        for (String name : List.of("moosefs-config-version", "settings-version")) {
+            String version = DurableFile.read(data.resolve(name)).orElseThrow().getFirst();
+            assertThat(SharedConfig.generation(Long.parseLong(version))).isEqualTo(1);
+        }
+        assertThat(new Dissolution(data).dissolvedBy()).contains("m1");
+        assertThat(new Dissolution(data).lastLeaderEpoch()).contains(2L);
+        assertThat(new FinalPositionFile(data).read()).contains(new Position(2, 18));
+        assertThat(IncarnationNumber.next(data)).isGreaterThan(1);
+        assertThat(TakeoverHistory.open(data).all()).hasSize(3);
+        assertThat(VerificationLog.open(data.resolve("verifications.jsonl")).all())
+                .isNotEmpty();
+
+        Catalogue catalogue = Catalogue.ofNode(data);
+        assertThat(catalogue.unarchivedReplicas()).isPositive();
+        assertRestorable(catalogue);
+    }
+
+    /** A site may need a backup of any age, so no release replaces this one. */
+    @Test
+    void readsOldestArchive() throws IOException {
+        assertRestorable(Catalogue.ofCopy(release.resolve("oldest-archive")));
+    }
+
+    private static void assertRestorable(Catalogue catalogue) throws IOException {
+        assertThat(catalogue.problems()).isEmpty();
+        assertThat(catalogue.archived()).isNotEmpty();
+        assertThat(catalogue.timelineEndingAt(Optional.empty()).restorableRanges())
+                .isNotEmpty();
+        for (Segment segment : catalogue.segments()) {
+            segment.check();
+        }
+    }
+
+    @Test
+    void readsAndWritesAllMembersOfJsonOutput() throws IOException {
+        Object status = RecordJson.parse(Object.class, Files.readString(release.resolve("status.json")));
+        Object history = RecordJson.parse(Object.class, Files.readString(release.resolve("history.json")));
+
+        assertContains(reparse(RecordJson.read(Status.class, status)), status);
+        assertContains(reparse(RecordJson.readList(TakeoverRecord.class, history)), history);
+    }
+
+    private static Object reparse(Object value) {
+        return RecordJson.parse(Object.class, RecordJson.toLine(value));
+    }
+
+    /** After an upgrade of the package, the new commands query the old agent. */
+    @Test
+    void readsRemovedProblemIdsAndListsThemInTheChangelog() throws IOException {
+        String changelog = Files.readString(Path.of(System.getProperty("mfsha.root"), "CHANGELOG.md"));
+        for (String id : Files.readAllLines(release.resolve("problem-ids.txt"))) {
+            ProblemId read = RecordJson.read(ProblemId.class, id);
+            if (!read.label().equals(id)) {
+                assertThat(read).isEqualTo(ProblemId.AGENT_OUTDATED);
+                assertThat(changelog).contains("`" + id + "`");
+            }
+        }
+    }
+
+    /** Asserts that two JSON values are equal, except that the current one may have additional members. */
+    private static void assertContains(Object current, Object stored) {
+        switch (stored) {
+            case Map<?, ?> members ->
+                members.forEach((name, value) -> {
+                    Object member = ((Map<?, ?>) current).get(name);
+                    assertThat(member).as("the member %s", name).isNotNull();
+                    if (!name.equals("guide")) { // It is derived from the ID, and names a page of this release.
+                        assertContains(member, value);
+                    }
+                });
+            case List<?> items -> {
+                for (int i = 0; i < items.size(); i++) {
+                    assertContains(((List<?>) current).get(i), items.get(i));
+                }
+            }
+            default -> assertThat(RecordJson.toLine(current)).isEqualTo(RecordJson.toLine(stored));
+        }
+    }
+
+    @Test
+    void keepsNamesAndTypesOfMetrics() throws IOException {
+        assertThat(Metrics.ALL)
+                .map(metric -> "# TYPE " + metric.name() + " " + metric.kind())
+                .containsAll(Files.readAllLines(release.resolve("metrics.txt")));
+    }
+
+    /** A release copies {@code cli/target/messages.txt}, which this test writes. */
+    @Test
+    void onlyAppendsOptionalFieldsToMessagesBetweenAgents() throws IOException {
+        Map<String, List<String>> current = MessageTypes.layout();
+        Files.write(
+                Path.of(System.getProperty("mfsha.root"), "cli/target/messages.txt"),
+                current.entrySet().stream()
+                        .map(type -> type.getKey() + ": " + String.join("; ", type.getValue()))
+                        .toList());
+
+        for (String line : Files.readAllLines(release.resolve("messages.txt"))) {
+            String[] fields = line.split(": ?|; ");
+            String type = fields[0];
+            List<String> stored = List.of(fields).subList(1, fields.length);
+            assertThat(current).containsKey(type);
+            List<String> parts = current.get(type);
+            if (type.startsWith("record")) {
+                assertThat(parts.stream().limit(stored.size())).as(type).isEqualTo(stored);
+                assertThat(parts.stream().skip(stored.size()))
+                        .as("the new components of " + type)
+                        .allMatch(component -> component.startsWith("Optional<"));
+            } else {
+                assertThat(parts).as(type).containsAll(stored);
+            }
+        }
+    }
+
+    /** The datagram is the first from m2 to m1, with the older of the two keys in the key file. */
+    @Test
+    void readsKeyFileAndAuthenticatesDatagram(@TempDir Path directory) throws Exception {
+        Path keyFile = Files.copy(release.resolve("key.txt"), directory.resolve("mfsha.key"));
+        Files.setPosixFilePermissions(keyFile, PosixFilePermissions.fromString("rw-------"));
+        byte[] datagram = Base64.getMimeDecoder().decode(Files.readAllBytes(release.resolve("datagram.txt")));
+        KeyRing keys = new KeyRing(KeyFile.read(keyFile));
+
+        assertThat(new DatagramSecurity(keys, "m1", 1, new SecureRandom())
+                        .decrypt(datagram, datagram.length, Optional.of(InetAddress.getLoopbackAddress()), 0))
+                .isEqualTo(new DecryptResult.UnknownIncarnation("m2"));
+    }
+}

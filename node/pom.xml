@@ -1,0 +1,90 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>org.mfsha</groupId>
+    <artifactId>mfsha</artifactId>
+    <version>${revision}</version>
+  </parent>
+
+  <artifactId>mfsha-node</artifactId>
+  <name>mfsha-node</name>
+  <description>One host's files and programs, which the daemon and the commands share</description>
+
+  <build>
+    <resources>
+      <!-- The template from which `mfsha init` generates the configuration file. -->
+      <resource>
+        <directory>../packaging</directory>
+        <includes>
+          <include>mfsha.cfg.dist</include>
+        </includes>
+        <targetPath>org/mfsha/node/config</targetPath>
+      </resource>
+    </resources>
+  </build>
+
+  <properties>
+    <mfsha.coverage.lines>0.71</mfsha.coverage.lines>
+    <mfsha.coverage.branches>0.64</mfsha.coverage.branches>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>org.mfsha</groupId>
+      <artifactId>mfsha-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.mfsha</groupId>
+      <artifactId>mfsha-moosefs</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.mfsha</groupId>
+      <artifactId>mfsha-linux</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>tools.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
+  <profiles>
+    <!-- Tests use the fixtures of the modules below them, which a build without tests does not have. -->
+    <profile>
+      <id>fixtures</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>test-jar</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${project.build.directory}/fixtures</outputDirectory>
+                  <includes>
+                    <include>org/**</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
+</project>
