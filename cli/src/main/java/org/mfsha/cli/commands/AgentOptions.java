@@ -43,7 +43,8 @@ final class AgentOptions {
         return request(type, request, Caller.LOCAL, timeout);
     }
 
-    private <Q extends Record, R> R request(OperationType<Q, R> type, Q request, Caller caller, Duration timeout)
+    /** Runs an operation on the agent for a caller, which may want its progress. */
+    <Q extends Record, R> R request(OperationType<Q, R> type, Q request, Caller caller, Duration timeout)
             throws CommandException {
         try {
             Path socket = new ConfigReader().readControlSocket(configFile);
