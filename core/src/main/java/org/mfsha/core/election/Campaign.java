@@ -314,7 +314,8 @@ final class Campaign extends Role {
         if (campaign.isFirstElection()) {
             return EpochRecord.Reason.FIRST_START;
         }
-        if (state.backoff.isLossAccepted(now)) {
+        if (state.backoff.isLossAccepted(now)
+                || catchUpStage.compareLogs(campaign).repeatsUnservedForcedEpoch()) {
             return EpochRecord.Reason.FORCED;
         }
         return state.follower

@@ -162,6 +162,19 @@ public final class LogComparison {
                 : Optional.empty();
     }
 
+    /**
+     * Returns whether a forced takeover was accepted but never served, and this node starts at the same version.
+     * While that epoch counted, the operator may have made the holder of further entries discard them. This takeover
+     * is then a forced one too.
+     */
+    boolean repeatsUnservedForcedEpoch() {
+        return accepted.stream()
+                .flatMap(each -> each.lineage().records().stream())
+                .anyMatch(record -> record.epoch() > history.epoch()
+                        && record.reason() == EpochRecord.Reason.FORCED
+                        && record.firstVersion() == localStatus.position().version());
+    }
+
     /** Returns the lineage up to the latest accepted epoch that may have served clients. */
     Lineage history() {
         return history;

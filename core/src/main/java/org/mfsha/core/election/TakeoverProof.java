@@ -69,7 +69,7 @@ final class TakeoverProof {
         List<NodeId> intact = members.stream().filter(this::isIntact).toList();
         if (intact.stream().anyMatch(this::hasFinalReport) || logs.hasDrainedLog()) {
             // A leader that has issued no set may have failed before it could report a loss in its own takeover.
-            return new Result.Sufficient(isKnown() && isSynchronous());
+            return new Result.Sufficient(isKnown() && isSynchronous() && !logs.repeatsUnservedForcedEpoch());
         }
         if (!intact.isEmpty()) {
             return new Result.AwaitsFinalReport();
