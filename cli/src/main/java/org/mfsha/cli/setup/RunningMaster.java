@@ -1,8 +1,10 @@
 package org.mfsha.cli.setup;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -57,6 +59,11 @@ record RunningMaster(Path program, Path cfg, Path dataPath, Path builtInDirector
                 }
             } catch (NoSuchFileException _) {
                 // The process has exited.
+            } catch (IOException | InvalidPathException e) {
+                // Any other user can name a process mfsmaster, and make its files unreadable.
+                if (hasTrustedUser(process)) {
+                    throw e;
+                }
             }
         }
         return masters;
@@ -64,21 +71,25 @@ record RunningMaster(Path program, Path cfg, Path dataPath, Path builtInDirector
 
     private static RunningMaster of(LocalProcess process, Path dataPath) throws IOException {
         Path executable = process.directory().resolve("exe");
-        String content = new String(BoundedInput.read(executable, MAX_PROGRAM_BYTES), StandardCharsets.ISO_8859_1);
+        String content;
+        try (InputStream code = Files.newInputStream(executable)) {
+            content = new String(code.readNBytes(MAX_PROGRAM_BYTES), StandardCharsets.ISO_8859_1);
+        }
         Matcher builtIn = BUILT_IN_DIRECTORY.matcher(content);
         Path directory = builtIn.find() ? Path.of(builtIn.group(1)) : USUAL_CFG.resolveSibling("");
         // After an upgrade of the package, the kernel marks the name of the replaced file.
         String program =
                 Files.readSymbolicLink(executable).toString().replaceFirst("(\\.dpkg-\\w+)? \\(deleted\\)$", "");
         Path cfg = process.option("-[vfuniax]*c").map(Path::of).orElse(builtInPath(directory, "mfsmaster.cfg"));
-        return new RunningMaster(Path.of(program), cfg, dataPath, directory, isTrusted(process, executable));
+        boolean isTrusted = hasTrustedUser(process)
+                && Files.getAttribute(executable, "unix:uid").equals(0);
+        return new RunningMaster(Path.of(program), cfg, dataPath, directory, isTrusted);
     }
 
-    private static boolean isTrusted(LocalProcess process, Path executable) throws IOException {
+    private static boolean hasTrustedUser(LocalProcess process) throws IOException {
         String user = MasterUser.of(MasterConfigFile.parse("WORKING_USER = " + process.uid() + "\n"))
                 .user();
-        return (process.uid() == 0 || user.equals(USUAL_USER))
-                && Files.getAttribute(executable, "unix:uid").equals(0);
+        return process.uid() == 0 || user.equals(USUAL_USER);
     }
 
     /** mfsmaster also tries the parent directory, which earlier versions have used. */

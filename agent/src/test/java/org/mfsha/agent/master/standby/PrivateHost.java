@@ -205,6 +205,11 @@ public final class PrivateHost implements AutoCloseable {
      * @param directory the data directory of mfsmaster; an empty file system is created if it contains no metadata
      */
     public void startUnmanagedMaster(Path directory) throws IOException, InterruptedException {
+        startUnmanagedMaster(directory, config.master().program());
+    }
+
+    /** Does the same with another copy of the program. */
+    public void startUnmanagedMaster(Path directory, Path program) throws IOException, InterruptedException {
         Files.createDirectories(directory);
         if (Files.notExists(directory.resolve("metadata.mfs"))) {
             launcher.createEmptyMetadata(directory);
@@ -212,8 +217,7 @@ public final class PrivateHost implements AutoCloseable {
         Path configuration = directory.resolve("mfsmaster.cfg");
         Files.writeString(configuration, Files.readString(config.master().cfg()) + "DATA_PATH = " + directory + "\n");
         execute("ip", "-n", tag, "addr", "add", virtualIp().cidr(), "dev", tag);
-        Process master = new ProcessBuilder(
-                        config.master().program().toString(), "-f", "-a", "-c", configuration.toString(), "start")
+        Process master = new ProcessBuilder(program.toString(), "-f", "-a", "-c", configuration.toString(), "start")
                 .redirectErrorStream(true)
                 .start();
         // If mfsmaster exits, its output is closed and the loop ends.
