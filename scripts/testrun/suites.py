@@ -15,8 +15,6 @@ ARM64 = ["CC=aarch64-linux-gnu-gcc", "OUT=../build/arm64", "EMULATOR=qemu-aarch6
 EMULATES_ARM64 = os.uname().machine == "x86_64"
 # The commit of the previous release in CHANGELOG.md.
 PREVIOUS_RELEASE = "200831fe"
-# The last release whose agents cannot form a cluster with the current ones.
-INCOMPATIBLE_RELEASE = "15e2f195"
 
 # The tests of each run, as JUnit's tag expressions, by the Debian release whose MooseFS they use.
 TAGS = {"stable": "long & !only-moosefs3", "bookworm": "long & (moosefs | only-moosefs3)"}
@@ -54,7 +52,6 @@ SUITES = [
             # The tests that need Debian testing are skipped if it is unavailable.
             "scripts/moosefs testing || true",
             f"scripts/previous-release {PREVIOUS_RELEASE}",
-            f"scripts/previous-release --incompatible {INCOMPATIBLE_RELEASE}",
             "make deb COMPRESSION=none",
             # Without a JDK that runs with the C library of older systems, only OtherSystemsLabTest fails.
             "packaging/build rpm tar || [ $? = 3 ]",

@@ -1,14 +1,5 @@
 ---
 # These checks run before any host is changed.
-- name: Refuse to upgrade a running cluster that needs a stop of all agents
-  ansible.builtin.assert:
-    that: not (mfsha_node.incompatible and mfsha_node.running)
-    fail_msg: >-
-      {{ inventory_hostname }} runs a release before 0.7.0, which cannot be upgraded one node at a time. The upgrade
-      interrupts the file system once: run `systemctl stop mfsha` on all nodes, and then the playbook with
-      -e mfsha_start_cluster=true.
-    quiet: true
-
 - name: Require the configuration and the key on a host that has mfsha data
   ansible.builtin.assert:
     that: not mfsha_node.has_data or (mfsha_node.configured and mfsha_node.key_digest != '')

@@ -49,7 +49,7 @@ final class HistoryBounds {
         return (takeover.lostCount() > 0 && !takeover.hasAllAcked())
                 || takeover.reason().equals(TakeoverRecord.ROLLBACK)
                 || takeover.mayHaveUnknownLoss()
-                || takeover.mayHaveUnverifiedChunks()
+                || takeover.hasUnverifiedChunks()
                 || takeover.reverted().isPresent();
     }
 

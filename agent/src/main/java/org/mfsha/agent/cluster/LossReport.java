@@ -96,8 +96,7 @@ final class LossReport {
         return takeover.reverted()
                 .filter(RevertedChunks::mayLackWrites)
                 .map(chunks -> new Loss(
-                        "chunks " + takeover.epoch() + " "
-                                + (chunks.count() - chunks.harmless().orElse(0L)),
+                        "chunks " + takeover.epoch() + " " + (chunks.count() - chunks.harmless()),
                         ProblemId.CHUNKS_REVERTED.problem(
                                 Problem.CLUSTER,
                                 chunks.warning(takeover.leader()),

@@ -126,7 +126,7 @@ public final class TakeoverHistory {
                 .or(known::recovery);
         Optional<RevertedChunks> reverted = Stream.concat(known.reverted().stream(), update.reverted().stream())
                 .max(Comparator.comparingLong(RevertedChunks::count)
-                        .thenComparingLong(chunks -> chunks.harmless().orElse(0L))
+                        .thenComparingLong(RevertedChunks::harmless)
                         .thenComparingInt(chunks -> chunks.inodes().size()));
         return base.withLost(lost, Math.max(known.lostCount(), update.lostCount()))
                 .withOutcome(recovery, reverted);
@@ -262,7 +262,7 @@ public final class TakeoverHistory {
         Instant since = Instant.now().minus(RISK_REPORT_TIME);
         return byEpoch.values().stream()
                 .filter(takeover -> takeover.startedAt().isAfter(since))
-                .anyMatch(TakeoverRecord::mayHaveUnverifiedChunks);
+                .anyMatch(TakeoverRecord::hasUnverifiedChunks);
     }
 
     /**

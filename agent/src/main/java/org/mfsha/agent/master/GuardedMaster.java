@@ -28,7 +28,6 @@ import org.mfsha.node.installation.MasterOutput;
 import org.mfsha.node.status.Problem;
 import org.mfsha.node.status.ProblemId;
 import org.mfsha.node.workers.Failures;
-import org.mfsha.node.workers.Timeouts;
 import org.mfsha.node.workers.Workers;
 
 /**
@@ -43,7 +42,7 @@ public final class GuardedMaster implements AutoCloseable {
     /**
      * The guard exits immediately after reporting that mfsmaster has exited, which closes mfsmaster's standard error.
      */
-    private static final Duration OUTPUT_TIMEOUT = Timeouts.longerInTests(Duration.ofMillis(500));
+    private static final Duration OUTPUT_TIMEOUT = Duration.ofMillis(500);
 
     /**
      * The time after which the agent removes the virtual IP in place of the guard. It is shorter than the margin that

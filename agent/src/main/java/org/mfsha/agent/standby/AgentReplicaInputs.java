@@ -3,6 +3,7 @@ package org.mfsha.agent.standby;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.PeerTable;
@@ -21,9 +22,6 @@ import org.mfsha.node.config.Key;
 
 /** Supplies the facts that the core's {@link ReplicaCoordinator} bases its decisions on. */
 final class AgentReplicaInputs implements ReplicaInputs {
-    /** Replaces {@code REPLICA_MAX_AGE_HOURS} if positive, because a test cannot wait for its minimum of one hour. */
-    private static final long MAX_AGE_SECONDS_IN_TESTS = Long.getLong("mfsha.test.replicaMaxAgeSeconds", 0);
-
     private final Supplier<Config> config;
     private final ReplicaLifecycle lifecycle;
     private final ReplicaBuilder builder;
@@ -75,14 +73,16 @@ final class AgentReplicaInputs implements ReplicaInputs {
     }
 
     private boolean isOld(Standby standby) {
-        Duration maxAge = MAX_AGE_SECONDS_IN_TESTS > 0
-                ? Duration.ofSeconds(MAX_AGE_SECONDS_IN_TESTS)
-                : Duration.ofHours(config.get().value(Key.REPLICA_MAX_AGE_HOURS));
-        return standby.age().compareTo(maxAge) > 0
-                || (standby.age().compareTo(maxAge.dividedBy(2)) > 0 && standby.needsCheckpoint())
+        Duration maxAge = Duration.ofHours(config.get().value(Key.REPLICA_MAX_AGE_HOURS));
+        return isDueForRenewal(standby.age(), maxAge, standby::needsCheckpoint)
                 || standby.isSuperseded()
                 || builder.replaysWithOwnSettings(standby)
                 || builder.versions(lifecycle).isReplaced();
+    }
+
+    /** A standby that needs a new checkpoint for its takeover is renewed at half the maximum age. */
+    static boolean isDueForRenewal(Duration age, Duration maxAge, BooleanSupplier needsCheckpoint) {
+        return age.compareTo(maxAge) > 0 || (age.compareTo(maxAge.dividedBy(2)) > 0 && needsCheckpoint.getAsBoolean());
     }
 
     @Override

@@ -21,7 +21,6 @@ import org.mfsha.linux.net.Firewall;
 import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.node.installation.MasterProcess;
 import org.mfsha.node.status.Problem;
-import org.mfsha.node.workers.Timeouts;
 import org.mfsha.node.workers.Workers;
 
 /**
@@ -35,7 +34,7 @@ import org.mfsha.node.workers.Workers;
 public final class Adoption {
     private static final Logger LOG = System.getLogger(Adoption.class.getName());
     private static final Pattern UNIT = Pattern.compile("(?m)/(moosefs-master(@[^/\\s]+)?\\.service)$");
-    private static final Duration DRAIN_TIMEOUT = Timeouts.longerInTests(Duration.ofMillis(1_500));
+    private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(1_500);
     /** The kernel can take seconds to free the memory of a large process. Must be shorter than the takeover timeout. */
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(20);
 

@@ -13,7 +13,6 @@ import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
 import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.node.storage.TakeoverMarker;
-import org.mfsha.node.workers.Timeouts;
 
 /**
  * Performs the steps of a promotion that can be undone. They start after a quorum has accepted the new epoch, and end
@@ -105,7 +104,7 @@ public final class StandbyPromotion {
         standby.master().interposer().holdRegistrations();
         standby.master().serve(lease.expiryNanos());
         lease.onGuardArmed();
-        standby.master().awaitVirtualIp(Timeouts.longerInTests(startTimeout));
+        standby.master().awaitVirtualIp(startTimeout);
         phases.endPhase("add-virtual-ip");
 
         TakeoverEntries.Plan plan = standby.appendTakeoverEntries(System.currentTimeMillis() / MILLIS_PER_SECOND, lost);

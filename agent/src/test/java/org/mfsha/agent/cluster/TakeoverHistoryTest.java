@@ -143,8 +143,8 @@ final class TakeoverHistoryTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"2, , true", "0, 2 chunk operations are unverified, false", ", any warning, true", ", , false"})
-    void countOfUnverifiedChunksDecidesUnlessAnOlderReleaseHasOmittedIt(Long count, String warning, boolean expected) {
+    @CsvSource({"2, , true", "0, 2 chunk operations are unverified, false", ", any warning, false"})
+    void onlyTheCountShowsUnverifiedChunks(Long count, String warning, boolean expected) {
         Map<String, Object> json = RecordJson.toMap(record(5, PHASES, List.of()));
         json.put("startedAt", Instant.now().toString());
         json.put("unverifiedChunks", count);
@@ -155,7 +155,7 @@ final class TakeoverHistoryTest {
     }
 
     private static TakeoverRecord withAcceptances(long count, long harmless) {
-        var chunks = new RevertedChunks(count, Optional.of(harmless), List.of(), Instant.now());
+        var chunks = new RevertedChunks(count, harmless, List.of(), Instant.now());
         return record(1, PHASES, List.of()).withOutcome(Optional.empty(), Optional.of(chunks));
     }
 

@@ -17,11 +17,10 @@ import org.mfsha.moosefs.files.DurableFile.Content;
  * Makes a chunkserver reconnect to a new leader within a second. The edit keeps the previous setting as a comment, so
  * that it can be undone even if the operator has changed other lines since.
  *
- * <p>A metalogger is never reloaded. Since MooseFS 4.57.7, it would silently stop following the master ({@code
+ * <p>A metalogger is left alone. Since MooseFS 4.57.7, a reload makes it silently stop following the master ({@code
  * masterconn_reload} in mfsmetalogger, and {@code mainloop} in main.c).
  *
- * @param file mfschunkserver.cfg, which need not exist. For an undo, it can also be an mfsmetalogger.cfg that an
- *     earlier release has edited
+ * @param file mfschunkserver.cfg, which need not exist
  */
 record ReconnectionDelay(Path file) {
     static final String PROGRAM = "mfschunkserver";
@@ -98,7 +97,7 @@ record ReconnectionDelay(Path file) {
         Path sibling = masterProgram.resolveSibling(PROGRAM);
         String program = Programs.isInPath(sibling) || !Files.isExecutable(sibling) ? PROGRAM : sibling.toString();
         // The command "test" succeeds if the service is running.
-        if (file.endsWith(PROGRAM + ".cfg") && Programs.succeeds(program, "-c", file.toString(), "test")) {
+        if (Programs.succeeds(program, "-c", file.toString(), "test")) {
             Programs.run(program, "-c", file.toString(), "reload");
         }
     }

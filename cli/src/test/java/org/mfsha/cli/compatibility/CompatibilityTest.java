@@ -13,6 +13,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,6 +55,9 @@ import org.mfsha.node.storage.VoterStateFile;
  * files that this does not produce with the classes that read them here.
  */
 final class CompatibilityTest {
+    /** Components that the preceding release declares as optional, but always sends. Their encoding is the same. */
+    private static final Pattern ALWAYS_SENT = Pattern.compile("Optional<Long> (harmless|proxiedClientsTotal)");
+
     private final Path release = Path.of(System.getProperty("mfsha.root"), "node/src/test/resources/previous-release");
 
     @Test
@@ -186,11 +190,13 @@ final class CompatibilityTest {
                         .toList());
 
         for (String line : Files.readAllLines(release.resolve("messages.txt"))) {
-            String[] fields = line.split(": ?|; ");
+            String[] fields = ALWAYS_SENT.matcher(line).replaceAll("long $1").split(": ?|; ");
             String type = fields[0];
             List<String> stored = List.of(fields).subList(1, fields.length);
             assertThat(current).containsKey(type);
-            List<String> parts = current.get(type);
+            List<String> parts = current.get(type).stream()
+                    .map(part -> ALWAYS_SENT.matcher(part).replaceAll("long $1"))
+                    .toList();
             if (type.startsWith("record")) {
                 assertThat(parts.stream().limit(stored.size())).as(type).isEqualTo(stored);
                 assertThat(parts.stream().skip(stored.size()))

@@ -5,31 +5,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.lab.LabSpec;
+import org.mfsha.lab.Host;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.fixture.ClientWorkload;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
 
-/** Tests that a standby rebuilds its replica when the replica exceeds its maximum age. */
+/** Tests the renewal of a replica. {@code mfsha reinit} starts the same procedure as the maximum age does. */
 @RequiresLab
 class ReplicaRenewalLabTest {
-    private static final int MAX_AGE_SECONDS = 8;
     private static final int MAX_RENEWALS = 12;
     private static final int RENEWALS_IN_A_ROW = 4;
-
-    @TempDir
-    private Path directory;
 
     @AutoClose
     private Cluster cluster;
@@ -40,7 +35,7 @@ class ReplicaRenewalLabTest {
      */
     @Test
     void keepsOldReplicaLoadedUntilItIsRenewed() throws Exception {
-        startWithFrequentRenewals(Cluster.spec().withHosts(3, 0, 0, 0));
+        cluster = Cluster.start(Cluster.spec().withHosts(3, 0, 0, 0));
         AgentStatus before = cluster.leader();
         List<String> standbys = cluster.candidates().stream()
                 .filter(name -> !name.equals(before.node()))
@@ -49,10 +44,10 @@ class ReplicaRenewalLabTest {
         for (String standby : standbys) {
             logOffsets.add(cluster.log(standby).length());
         }
-        // Includes a replica that is already being built, so that the test observes a renewal from its start.
         List<String> oldReplicas = new ArrayList<>();
         for (String standby : standbys) {
             oldReplicas.addAll(replicas(standby));
+            startRenewal(standby);
         }
 
         Await.until("new replicas on " + standbys, Cluster.TIMEOUT, () -> {
@@ -86,7 +81,7 @@ class ReplicaRenewalLabTest {
     @Test
     @Timeout(400)
     void onlyStandbyStaysSynchronousDuringRenewalUnderLoad() throws Exception {
-        startWithFrequentRenewals(Cluster.spec());
+        cluster = Cluster.start(Cluster.spec());
         AgentStatus before = cluster.leader();
         String leader = before.node();
         String standby = cluster.otherCandidate(leader);
@@ -121,6 +116,7 @@ class ReplicaRenewalLabTest {
         awaitSynchronousStandby(leader);
         int leaderOffset = cluster.log(leader).length();
         int standbyOffset = cluster.log(standby).length();
+        startRenewal(standby);
         Await.until(
                 "a renewal",
                 Cluster.TIMEOUT,
@@ -137,14 +133,18 @@ class ReplicaRenewalLabTest {
                 leader, "a synchronous standby", status -> !status.synchronous().isEmpty());
     }
 
-    private void startWithFrequentRenewals(LabSpec spec) throws Exception {
-        Path agent = Files.writeString(directory.resolve("mfsha"), """
-                #!/bin/sh
-                export MFSHA_JAVA_OPTIONS="$MFSHA_JAVA_OPTIONS -Dmfsha.test.replicaMaxAgeSeconds=%d"
-                exec '%s' "$@"
-                """.formatted(MAX_AGE_SECONDS, spec.agentProgram()));
-        Files.setPosixFilePermissions(agent, PosixFilePermissions.fromString("rwxr-xr-x"));
-        cluster = Cluster.start(spec.withAgentProgram(agent));
+    private void startRenewal(String standby) throws Exception {
+        Host host = cluster.lab().host(standby);
+        String program = cluster.lab().spec().agentProgram().toString();
+        Commands.start(
+                host.namespace()
+                        .inside(List.of(
+                                program,
+                                "reinit",
+                                "--yes",
+                                "-c",
+                                host.etc("mfsha.cfg").toString())),
+                host.logDirectory().resolve("reinit.log"));
     }
 
     /** Returns the directories of a host's replicas. There are two while a new one is being built. */

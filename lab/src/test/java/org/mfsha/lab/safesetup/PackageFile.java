@@ -34,18 +34,9 @@ final class PackageFile {
 
     /** Returns the Debian package of the previous release, which {@code scripts/previous-release} has built. */
     static Path previousRelease() throws IOException {
-        return earlierRelease("previous-release");
-    }
-
-    /** Like {@link #previousRelease}, for the last release whose agents cannot form a cluster with the current ones. */
-    static Path incompatibleRelease() throws IOException {
-        return earlierRelease("incompatible-release");
-    }
-
-    private static Path earlierRelease(String name) throws IOException {
-        return find(directory().resolveSibling(name), ".deb")
+        return find(directory().resolveSibling("previous-release"), ".deb")
                 .orElseThrow(() -> new IOException(
-                        "build/" + name + " has no package: run `make test-all ONLY=ReleaseUpgradeLabTest`"));
+                        "build/previous-release has no package: run `make test-all ONLY=RollingUpgradeLabTest`"));
     }
 
     private static Optional<Path> find(Path directory, String suffix) throws IOException {

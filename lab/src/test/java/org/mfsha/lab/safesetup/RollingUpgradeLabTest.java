@@ -1,17 +1,24 @@
 package org.mfsha.lab.safesetup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.load.LoadStats;
+import org.mfsha.lab.load.Workload;
 import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
 
 /**
  * Upgrades a cluster from the previous release, one node at a time and under load, with the commands of the guide. The
@@ -21,14 +28,50 @@ import org.mfsha.lab.system.Await;
 @Tag("long")
 @RequiresLab
 @Timeout(1800) // Each of the nine installations builds the AOT cache, which takes a minute on a busy machine.
-class RollingUpgradeLabTest extends UpgradeTests {
+class RollingUpgradeLabTest {
     private static final GuideDocument UPGRADE = GuideDocument.page("upgrade");
     private static final GuideDocument SETUP = GuideDocument.quickStartWithWitness("docs/guide/setup.md");
     private static final String CHAPTER = "Upgrade mfsha";
 
-    @Override
-    Path earlierPackage() throws IOException {
-        return PackageFile.previousRelease();
+    /** Throttles the workload, because the test machine has few CPUs and throughput is not under test. */
+    private static final Duration THINK_TIME = Duration.ofMillis(25);
+
+    private static final int PROGRESS_OPERATIONS = 100;
+
+    private Hosts hosts;
+    private GuideRunner runner;
+    private Workload workload;
+
+    @BeforeEach
+    void createClusterWithPreviousRelease(@TempDir Path directory) throws Exception {
+        assumeTrue(
+                Files.isExecutable(Path.of("/usr/sbin/dropbear")),
+                "dropbear is not installed: run scripts/setup --ssh");
+        Path previous = PackageFile.previousRelease();
+        // Fails unless apt would accept the current package as an upgrade.
+        Commands.run("dpkg", "--compare-versions", version(previous), "lt", version(PackageFile.built(".deb")));
+        hosts = Hosts.boot(directory, PackageFile.built(".deb"));
+        hosts.startPlainMooseFs();
+        runner = new GuideRunner(hosts);
+        hosts.replacePackageFile(previous);
+        var quickStart = GuideDocument.quickStartWithWitness(
+                previous.resolveSibling("quick-start.md").toString());
+        run(quickStart, quickStart.steps("Create the cluster"));
+        hosts.replacePackageFile(PackageFile.built(".deb"));
+
+        Machine client = hosts.machine("w1");
+        client.run("sh", "-c", "mkdir /mnt/other && mfsmount /mnt/other >/dev/null 2>&1");
+        workload = new Workload(client.file("/mnt/mfs"), client.file("/mnt/other"), "upgrade", 1, THINK_TIME);
+    }
+
+    @AfterEach
+    void shutDownHosts() throws Exception {
+        if (workload != null) {
+            workload.close();
+        }
+        if (hosts != null) {
+            hosts.saveLogsAndClose();
+        }
     }
 
     @Test
@@ -54,7 +97,7 @@ class RollingUpgradeLabTest extends UpgradeTests {
         run(UPGRADE, steps.subList(1, steps.size()));
         assertProtectedBy("m1", 5);
 
-        hosts.replacePackageFile(earlierPackage());
+        hosts.replacePackageFile(PackageFile.previousRelease());
         install("m2");
         assertProtectedBy("m1", 5);
         crashAndReboot("m1");
@@ -106,5 +149,42 @@ class RollingUpgradeLabTest extends UpgradeTests {
                     .as("messages that " + host + " could not decode")
                     .noneMatch(line -> line.contains("ignoring invalid message"));
         }
+    }
+
+    private void run(GuideDocument document, List<Step> steps) throws Exception {
+        assertThat(steps).isNotEmpty();
+        for (Step step : steps) {
+            assertThat(runner.run(document, step)).isEmpty();
+        }
+    }
+
+    private static String version(Path debianPackage) throws Exception {
+        return Commands.run("dpkg-deb", "--field", debianPackage.toString(), "Version")
+                .strip();
+    }
+
+    /** Returns the version of the agent's process, which can differ from that of the installed package. */
+    private String runningVersion(String host) throws Exception {
+        return hosts.machine(host).run("bash", "-c", """
+                curl -sf --retry 30 --retry-delay 1 --retry-all-errors -o /tmp/metrics localhost:9431/metrics
+                grep -oP '^mfsha_info.*version="\\K[^"]+' /tmp/metrics
+                """);
+    }
+
+    /** Waits until the cluster is fully protected and the workload continues, and asserts that it has lost nothing. */
+    private void awaitProtectedCluster() throws Exception {
+        Await.until(
+                "a synchronous hot standby and the end of the recovery",
+                Hosts.TIMEOUT,
+                () -> hosts.leader().filter(RollingUpgradeLabTest::isProtected).isPresent());
+        workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, Hosts.TIMEOUT);
+        assertThat(workload.verify()).as("lost operations").isEmpty();
+    }
+
+    private static boolean isProtected(AgentStatus leader) {
+        return !leader.recovering()
+                && leader.nodes().stream().allMatch(AgentStatus.Node::reachable)
+                && leader.nodes().stream()
+                        .anyMatch(node -> node.hot() && leader.synchronous().contains(node.name()));
     }
 }

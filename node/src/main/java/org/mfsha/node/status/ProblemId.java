@@ -60,10 +60,10 @@ public enum ProblemId {
             for each other nor replicate. The problem remains after that node's agent has stopped, until it returns with
             this release or this agent restarts. Nodes of the other release do not list it.
 
-            Usual causes: Only some nodes were upgraded from a release before 0.7.0.
+            Usual causes: An upgrade has skipped a minor release.
 
-            Remedy: [Stop all agents, and install the same release on all
-            nodes](../guide/upgrade.md#upgrade-from-a-release-before-07).
+            Remedy: Run `systemctl stop mfsha` on all nodes, [install](../guide/upgrade.md#upgrade-mfsha) the newer
+            release on each, and then start the agents. Clients wait meanwhile.
             """),
     ELECTION_SETTINGS_MISMATCH(MINOR, LOCAL, Guide.PROBLEM_LIST, """
             `CANDIDATES`, `WITNESSES`, `ELECTION` or `LEASE_MILLIS` differ between this node and the named node. The two

@@ -22,8 +22,8 @@ import org.mfsha.core.history.EpochRecord.Reason;
  * @param recovery the outcome of the recovery; empty until it has finished, or if the leader never reported it
  * @param warning a danger to data that the takeover could not exclude, with its remedy
  * @param reverted the outdated copies that mfsmaster has accepted at any time of this leadership
- * @param unverifiedChunks the number of chunk operations whose outcome is unknown; empty if an older release wrote the
- *     record
+ * @param unverifiedChunks the number of chunk operations whose outcome is unknown; empty if only the lost changes of
+ *     the takeover are known
  */
 public record TakeoverRecord(
         long epoch,
@@ -83,9 +83,9 @@ public record TakeoverRecord(
         return !hasAllAcked && (reason.equals(COLD_START) || reason.equals(RecordJson.label(Reason.FORCED)));
     }
 
-    /** Returns whether chunk operations are unverified. In a record of an older release, any warning may mean that. */
-    public boolean mayHaveUnverifiedChunks() {
-        return unverifiedChunks.map(count -> count > 0).orElse(warning.isPresent());
+    /** Returns whether the takeover has left chunk operations unverified. */
+    public boolean hasUnverifiedChunks() {
+        return unverifiedChunks.orElse(0L) > 0;
     }
 
     /** Returns a copy for readers other than root. It has the number of lost changes, but not their descriptions. */

@@ -168,7 +168,7 @@ public final class RevertedChunkReporter implements LeaderTask {
     }
 
     private void record(Instant at) {
-        var reverted = Optional.of(new RevertedChunks(count, Optional.of(harmless), List.copyOf(inodes), at));
+        var reverted = Optional.of(new RevertedChunks(count, harmless, List.copyOf(inodes), at));
         history.of(serving.takeoverEpoch())
                 .ifPresent(takeover -> history.add(takeover.withOutcome(takeover.recovery(), reverted)));
     }

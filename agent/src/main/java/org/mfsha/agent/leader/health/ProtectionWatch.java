@@ -12,7 +12,6 @@ import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.linux.BootClock;
 import org.mfsha.node.status.Problem;
 import org.mfsha.node.status.ProblemId;
-import org.mfsha.node.workers.Timeouts;
 
 /**
  * Requests a switchover when a protection of the clients keeps failing. The protection itself repeats its attempts, and
@@ -22,7 +21,7 @@ public final class ProtectionWatch implements LeaderTask {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /** The time that a protection gets for its own attempts. */
-    static final Duration GRACE = Timeouts.longerInTests(Duration.ofSeconds(5));
+    static final Duration GRACE = Duration.ofSeconds(5);
 
     private final Supplier<Optional<Failure>> source;
     private final Switchover switchover;
