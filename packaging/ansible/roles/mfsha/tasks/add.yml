@@ -6,10 +6,10 @@
 # Until the leader has received a heartbeat from the new agent, the command fails and changes nothing.
 - name: Run mfsha member add
   ansible.builtin.command:
-    argv: "{{ ['mfsha', 'member', 'add'] + mfsha_member_arguments }}"
+    argv: "{{ ['mfsha', 'member', 'add', '--json'] + mfsha_member_arguments }}"
   delegate_to: "{{ mfsha_source.host }}"
   register: mfsha_member_add
-  until: mfsha_member_add.stderr is not search(mfsha_no_heartbeat)
+  until: not (mfsha_member_add.stdout | default('{}', true) | from_json).awaitsHeartbeat | default(false)
   retries: "{{ mfsha_timeout_seconds | int // 2 + 1 }}"
   delay: 2
   changed_when: true

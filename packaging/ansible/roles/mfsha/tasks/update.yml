@@ -10,12 +10,17 @@
   when: not ansible_check_mode
 
 # An upgrade restarts the agent, which would apply such a change.
-- name: Refuse a manual change that a rolling restart cannot apply
-  ansible.builtin.command: mfsha reload
+- name: Look for manual changes
+  ansible.builtin.command: mfsha reload --json
   register: mfsha_reload
-  changed_when: mfsha_reload.rc == 0 and mfsha_reload.stdout is not search(mfsha_unchanged)
-  failed_when: mfsha_reload.stderr is search(mfsha_unsafe_change)
+  changed_when: mfsha_reload.rc == 0 and mfsha_reload_facts.changed | default(false)
+  failed_when: false
   when: not ansible_check_mode
+
+- name: Refuse a manual change that a rolling restart cannot apply
+  ansible.builtin.command: mfsha reload  # Fails with the agent's explanation.
+  changed_when: false
+  when: not ansible_check_mode and not mfsha_restart_is_safe | bool
 
 - name: Upgrade mfsha
   ansible.builtin.import_tasks: package.yml
@@ -32,16 +37,19 @@
 
 # The agent compares the file with its settings, so this also finds the changes of an interrupted run.
 - name: Reload the settings
-  ansible.builtin.command: mfsha reload
+  ansible.builtin.command: mfsha reload --json
   register: mfsha_reload
-  changed_when: mfsha_reload.rc == 0 and mfsha_reload.stdout is not search(mfsha_unchanged)
-  failed_when:
-    - mfsha_reload.rc != 0
-    - mfsha_reload.stderr is not search(mfsha_restart_required) or mfsha_reload.stderr is search(mfsha_unsafe_change)
+  changed_when: mfsha_reload.rc == 0 and mfsha_reload_facts.changed | default(false)
+  failed_when: false
   when: not ansible_check_mode
 
+- name: Refuse settings that a restart would not apply either
+  ansible.builtin.command: mfsha reload  # Fails with the agent's explanation.
+  changed_when: false
+  when: mfsha_reload.rc | default(0) != 0 and not (mfsha_restart_keys != [] and mfsha_restart_is_safe | bool)
+
 - name: Restart the agent if a setting requires it or if it runs an old version
-  when: mfsha_reload.rc | default(0) != 0 or 'agent-outdated' in mfsha_problem_ids
+  when: mfsha_restart_keys != [] or 'agent-outdated' in mfsha_problem_ids
   block:
     - name: Obtain a restart permit, and switch over if this node is the leader
       ansible.builtin.command:

@@ -18,13 +18,14 @@ mfsha_fixed_settings:
   KEY_FILE: /etc/mfs/mfsha.key
   LEASE_MILLIS: "500"
   VIRTUAL_IP: ""
-# These match the tags in the output of `mfsha member add` and `mfsha reload`. A change of a fixed key
-# or of mfsmaster's ports is unsafe.
-mfsha_no_heartbeat: '\[no-heartbeat\]'
-mfsha_unchanged: '\[unchanged\]'
-mfsha_restart_required: '\[restart-required:'
-mfsha_fixed_keys: "({{ mfsha_fixed_settings | join('|') }})"
-mfsha_unsafe_change: '\[restart-required:{{ mfsha_fixed_keys }}\]|\[ports-changed\]'
+
+# The result of the latest `mfsha reload --json`. A change of a fixed key or of mfsmaster's ports is unsafe, and so is
+# any change about which the agent has not reported these facts.
+mfsha_reload_facts: "{{ mfsha_reload.stdout | default('{}', true) | from_json }}"
+mfsha_restart_keys: "{{ mfsha_reload_facts.restartRequired | default([]) }}"
+mfsha_restart_is_safe: >-
+  {{ not mfsha_reload_facts.portsChanged | default(true)
+     and mfsha_restart_keys | select('in', mfsha_fixed_settings) | list == [] }}
 
 # The requested settings as strings. An empty string unsets a key. YAML parses on and off as booleans.
 mfsha_wanted: >-

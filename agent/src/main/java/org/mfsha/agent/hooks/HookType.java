@@ -29,7 +29,8 @@ public enum HookType {
             "synchronous",
             "lost",
             "Runs on the leader when `SYNCHRONOUS` is enabled but there has been no synchronous standby "
-                    + "for ten seconds. If the leader's host fails in this state, its most recent changes are lost."),
+                    + "for ten seconds. If the leader's host fails in this state, no node takes over until "
+                    + "that host returns."),
     SYNCHRONOUS_RESTORED(
             "synchronous", "restored", "Runs on the leader when a synchronous standby has every acknowledged change."),
     BEFORE_SWITCHOVER(

@@ -11,7 +11,6 @@ import org.mfsha.node.config.ConfigReader;
 import org.mfsha.node.status.Problem;
 import org.mfsha.node.status.ProblemId;
 import org.mfsha.node.status.ProblemSource;
-import org.mfsha.node.workers.Workers;
 
 /** Reports the results of {@link StartCheck} as problems, while the agent still runs. Thread-safe. */
 public final class StartMonitor implements ProblemSource {
@@ -29,13 +28,11 @@ public final class StartMonitor implements ProblemSource {
         this.configFile = configFile;
     }
 
-    /** Repeats the check on a new thread until {@code stop} is released. */
-    public void start(CountDownLatch stop) {
-        Workers.startOptional("start-check", Workers.Priority.NORMAL, () -> {
-            while (!stop.await((failedBefore ? INTERVAL_AFTER_FAILURE : INTERVAL).toMillis(), TimeUnit.MILLISECONDS)) {
-                check();
-            }
-        });
+    /** Repeats the check until the latch is released. */
+    public void run(CountDownLatch stop) throws InterruptedException {
+        while (!stop.await((failedBefore ? INTERVAL_AFTER_FAILURE : INTERVAL).toMillis(), TimeUnit.MILLISECONDS)) {
+            check();
+        }
     }
 
     /** Reports only a repeated failure, because a program can be missing while its package is being upgraded. */

@@ -27,6 +27,7 @@ import org.mfsha.node.control.Api;
 import org.mfsha.node.control.Caller;
 import org.mfsha.node.control.Operation;
 import org.mfsha.node.control.OperationException;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.status.Problem;
 import org.mfsha.node.workers.Failures;
 
@@ -34,9 +35,9 @@ import org.mfsha.node.workers.Failures;
  * Implements {@code mfsha adopt}, which permits this node to take over from the unmanaged mfsmaster on its host. The
  * permission is valid for one attempt, so that mfsmaster is never stopped at a time that the operator did not choose.
  */
-public final class AdoptOperation implements Operation<Api.Adopt, String> {
+public final class AdoptOperation implements Operation<Api.Adopt, Outcome> {
     /** The error message on a host that has no mfsmaster to adopt. */
-    public static final String NO_UNMANAGED_MASTER =
+    private static final String NO_UNMANAGED_MASTER =
             "no unmanaged mfsmaster is running on this host: run this command on the host of the "
                     + "existing master. If that master was stopped before `mfsha init`, "
                     + "its files are adopted automatically";
@@ -83,7 +84,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
 
     /** Adopts the unmanaged mfsmaster. Returns when this node is serving. */
     @Override
-    public String run(Api.Adopt request, Caller caller) throws OperationException, InterruptedException {
+    public Outcome run(Api.Adopt request, Caller caller) throws OperationException, InterruptedException {
         requireSameConfig(request.force());
         Optional<Problem> problem = master.problem();
         if (problem.isPresent()) {
@@ -100,7 +101,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
         if (running) {
             caller.progress("Taking the old metadata out of use");
         }
-        return running ? result + "\n" + backupNotice() : result;
+        return Outcome.of(running ? result + "\n" + backupNotice() : result);
     }
 
     /** The option --force does not skip this check, because the new mfsmaster would refuse such a chunkserver. */

@@ -9,6 +9,7 @@ import org.mfsha.node.control.Api;
 import org.mfsha.node.control.Caller;
 import org.mfsha.node.control.Operation;
 import org.mfsha.node.control.OperationException;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.storage.Dissolution;
 
 /**
@@ -20,7 +21,7 @@ import org.mfsha.node.storage.Dissolution;
  * that node's agent. This proves that no plain mfsmaster serves there, because the agent can no longer start once one
  * does.
  */
-public final class DissolveOperation implements Operation<Api.SetMaintenance, String> {
+public final class DissolveOperation implements Operation<Api.SetMaintenance, Outcome> {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private final Dissolution dissolution;
@@ -32,9 +33,9 @@ public final class DissolveOperation implements Operation<Api.SetMaintenance, St
     }
 
     @Override
-    public String run(Api.SetMaintenance request, Caller caller) throws OperationException {
+    public Outcome run(Api.SetMaintenance request, Caller caller) throws OperationException {
         try {
-            return request.enabled() ? dissolve(caller.origin()) : cancel(request.node(), caller.origin());
+            return Outcome.of(request.enabled() ? dissolve(caller.origin()) : cancel(request.node(), caller.origin()));
         } catch (IOException e) {
             throw new OperationException("could not persist whether the cluster is dissolved: " + e.getMessage());
         }
@@ -54,7 +55,7 @@ public final class DissolveOperation implements Operation<Api.SetMaintenance, St
             dissolution.forgetDissolvedBy();
             throw isLeader();
         }
-        return Api.SetMaintenance.DISSOLVED;
+        return "this node will not become the leader, because " + origin + " has dissolved the cluster";
     }
 
     private static OperationException isLeader() {

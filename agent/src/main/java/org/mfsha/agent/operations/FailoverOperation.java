@@ -16,13 +16,14 @@ import org.mfsha.node.control.Api;
 import org.mfsha.node.control.Caller;
 import org.mfsha.node.control.Operation;
 import org.mfsha.node.control.OperationException;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.status.FailoverPreview;
 
 /**
  * Implements {@code mfsha failover}, which makes this node the leader even though changelog entries will be lost.
  * The client first requests a description of the loss, and then accepts that exact description.
  */
-public final class FailoverOperation implements Operation<Api.Failover, String> {
+public final class FailoverOperation implements Operation<Api.Failover, Outcome> {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration RELOAD_TIMEOUT = Duration.ofSeconds(25);
     private static final String ERROR_PREFIX = "failover refused: ";
@@ -76,7 +77,7 @@ public final class FailoverOperation implements Operation<Api.Failover, String> 
     }
 
     @Override
-    public String run(Api.Failover request, Caller caller) throws OperationException {
+    public Outcome run(Api.Failover request, Caller caller) throws OperationException {
         boolean truncates =
                 core.view().ineligible().flatMap(Ineligible::truncation).isPresent();
         core.submitOrThrow(new Event.FailoverRequested(request.acceptedLoss()), ERROR_PREFIX);
@@ -92,7 +93,7 @@ public final class FailoverOperation implements Operation<Api.Failover, String> 
                     .map(ineligible -> self + " is still not eligible to become the leader: " + ineligible.reason())
                     .orElse("there is no leader yet: `mfsha status` shows which nodes are unreachable"));
         }
-        return view.leader().orElse(self) + " is the leader in epoch " + view.leaderEpoch();
+        return Outcome.of(view.leader().orElse(self) + " is the leader in epoch " + view.leaderEpoch());
     }
 
     /**

@@ -11,13 +11,14 @@ import org.mfsha.node.control.Api;
 import org.mfsha.node.control.Caller;
 import org.mfsha.node.control.Operation;
 import org.mfsha.node.control.OperationException;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.key.ClusterKey;
 import org.mfsha.node.key.KeyException;
 import org.mfsha.node.key.KeyFile;
 import org.mfsha.node.workers.Failures;
 
 /** Implements {@code mfsha rotate-key finish}: drops this node's old key, but only if no member still needs it. */
-public final class FinishKeyRotationOperation implements Operation<Api.Empty, String> {
+public final class FinishKeyRotationOperation implements Operation<Api.Empty, Outcome> {
     /** A node that has just added the key reports it with its next heartbeat. */
     private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(3);
 
@@ -30,7 +31,7 @@ public final class FinishKeyRotationOperation implements Operation<Api.Empty, St
     }
 
     @Override
-    public synchronized String run(Api.Empty request, Caller caller) throws OperationException, InterruptedException {
+    public synchronized Outcome run(Api.Empty request, Caller caller) throws OperationException, InterruptedException {
         try {
             Path file = config.get().local().keyFile();
             ClusterKey newest = KeyFile.read(file).getFirst();
@@ -44,7 +45,7 @@ public final class FinishKeyRotationOperation implements Operation<Api.Empty, St
             }
             KeyFile.dropOldKey(file);
             ring.replace(List.of(newest));
-            return "this node accepts only the key " + newest.fingerprint();
+            return Outcome.of("this node accepts only the key " + newest.fingerprint());
         } catch (KeyException e) {
             throw new OperationException(Failures.message(e));
         }

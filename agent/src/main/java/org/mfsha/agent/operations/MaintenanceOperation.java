@@ -12,6 +12,7 @@ import org.mfsha.node.config.ClusterConfig;
 import org.mfsha.node.control.Api;
 import org.mfsha.node.control.Caller;
 import org.mfsha.node.control.OperationException;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.storage.Dissolution;
 import org.mfsha.node.storage.Maintenance;
 
@@ -20,7 +21,7 @@ import org.mfsha.node.storage.Maintenance;
  * a switchover first. {@code mfsha leave} sends the same request for a dissolution, which is passed to
  * {@link DissolveOperation}.
  */
-public final class MaintenanceOperation implements RoutedOperation<Api.SetMaintenance, String> {
+public final class MaintenanceOperation implements RoutedOperation<Api.SetMaintenance, Outcome> {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private final Supplier<ClusterConfig> cluster;
@@ -59,13 +60,13 @@ public final class MaintenanceOperation implements RoutedOperation<Api.SetMainte
     }
 
     @Override
-    public String onUnreachable(NodeId node, String reason) throws OperationException {
+    public Outcome onUnreachable(NodeId node, String reason) throws OperationException {
         throw new OperationException(node + " did not respond (" + reason
                 + "). Maintenance mode is stored on that node: start its agent, then try again");
     }
 
     @Override
-    public String run(Api.SetMaintenance request, Caller caller) throws OperationException, InterruptedException {
+    public Outcome run(Api.SetMaintenance request, Caller caller) throws OperationException, InterruptedException {
         if (request.isDissolution()) {
             return new DissolveOperation(dissolution.orElseThrow(), core).run(request, caller);
         }
@@ -75,9 +76,13 @@ public final class MaintenanceOperation implements RoutedOperation<Api.SetMainte
         }
         Maintenance local = maintenance.orElseThrow();
         try {
-            return request.enabled()
-                    ? enable(local, PauseOperation.note(request.user(), caller.origin(), request.reason()), caller)
-                    : disable(local);
+            return Outcome.of(
+                    request.enabled()
+                            ? enable(
+                                    local,
+                                    PauseOperation.note(request.user(), caller.origin(), request.reason()),
+                                    caller)
+                            : disable(local));
         } catch (IOException e) {
             throw new OperationException(
                     "could not persist the maintenance state, so nothing was changed: " + e.getMessage());

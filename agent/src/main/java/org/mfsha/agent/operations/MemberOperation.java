@@ -26,10 +26,10 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.node.config.Addresses;
 import org.mfsha.node.config.ConfigReader;
 import org.mfsha.node.config.Node;
-import org.mfsha.node.config.ResultId;
 import org.mfsha.node.control.Api;
 import org.mfsha.node.control.Caller;
 import org.mfsha.node.control.OperationException;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.status.Disruption;
 import org.mfsha.node.status.Risk;
 import org.mfsha.node.status.RiskRule;
@@ -40,7 +40,7 @@ import org.mfsha.node.storage.PeerIncarnations;
  * Implements {@code mfsha member}. It is executed on the leader, which commits the new membership with an epoch bump.
  * It is safe to retry after a failure: a retry either finds the change already made or makes it.
  */
-public final class MemberOperation implements RoutedOperation<Api.MemberChange, String> {
+public final class MemberOperation implements RoutedOperation<Api.MemberChange, Outcome> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration RESEND_INTERVAL = Duration.ofMillis(100);
     private static final String REJOIN =
@@ -88,12 +88,15 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
     }
 
     @Override
-    public String run(Api.MemberChange request, Caller caller) throws OperationException {
-        return switch (request) {
-            case Api.AddMember add -> addOrUpdate(node(add), add.dryRun(), caller::progress);
-            case Api.PreferMember(String name, boolean dryRun) -> prefer(member(name), dryRun, caller::progress);
-            case Api.RemoveMember(String name, boolean dryRun) -> remove(member(name), dryRun, caller::progress);
-        };
+    public Outcome run(Api.MemberChange request, Caller caller) throws OperationException {
+        return Outcome.of(
+                switch (request) {
+                    case Api.AddMember add -> addOrUpdate(node(add), add.dryRun(), caller::progress);
+                    case Api.PreferMember(String name, boolean dryRun) ->
+                        prefer(member(name), dryRun, caller::progress);
+                    case Api.RemoveMember(String name, boolean dryRun) ->
+                        remove(member(name), dryRun, caller::progress);
+                });
     }
 
     private Node member(String name) throws OperationException {
@@ -209,16 +212,18 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
                 nonMembers.of(id).filter(PeerTable.LastSeen::isReachable).map(PeerTable.LastSeen::status);
         if (status.isEmpty()) {
             String host = Addresses.format(node.addresses().primary());
-            throw new OperationException("no heartbeat received from " + node
-                    + ". Set up that host as a node and start its agent first:\n"
-                    + "  mfsha invite --for " + node
-                    + (node.kind() == NodeKind.CANDIDATE
-                            ? ""
-                            : " --" + node.kind().label())
-                    + " | ssh root@" + host + " mfsha join\n"
-                    + "  ssh root@" + host + " systemctl enable --now mfsha\n"
-                    + "Then run this command again. If that agent already runs under a reused name, "
-                    + REJOIN + ResultId.NO_HEARTBEAT.tag());
+            throw new OperationException(Outcome.of(
+                    "no heartbeat received from " + node
+                            + ". Set up that host as a node and start its agent first:\n"
+                            + "  mfsha invite --for " + node
+                            + (node.kind() == NodeKind.CANDIDATE
+                                    ? ""
+                                    : " --" + node.kind().label())
+                            + " | ssh root@" + host + " mfsha join\n"
+                            + "  ssh root@" + host + " systemctl enable --now mfsha\n"
+                            + "Then run this command again. If that agent already runs under a reused name, "
+                            + REJOIN,
+                    new Api.NotAdded(true)));
         }
         long incarnation = nonMembers.of(id).orElseThrow().incarnation();
         if (!incarnations.isNewest(node.name(), incarnation, voterTable.isEstablished(node))) {

@@ -28,6 +28,7 @@ import org.mfsha.node.control.Api;
 import org.mfsha.node.control.Caller;
 import org.mfsha.node.control.Operation;
 import org.mfsha.node.control.OperationException;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.status.NewClusterPreview;
 import org.mfsha.node.status.Role;
 import org.mfsha.node.workers.Failures;
@@ -36,7 +37,7 @@ import org.mfsha.node.workers.Failures;
  * Implements {@code mfsha force-new-cluster}, which makes this node the only member and the leader. The client first
  * requests a description of the consequences, and then confirms the log position in that description.
  */
-public final class NewClusterOperation implements Operation<Api.NewCluster, String> {
+public final class NewClusterOperation implements Operation<Api.NewCluster, Outcome> {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String ERROR_PREFIX = "a new cluster was not forced: ";
 
@@ -84,7 +85,7 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
     }
 
     @Override
-    public String run(Api.NewCluster request, Caller caller) throws OperationException, InterruptedException {
+    public Outcome run(Api.NewCluster request, Caller caller) throws OperationException, InterruptedException {
         Config old = members.config();
         submitWithLocalFiles(Optional.of(request.confirmed()), caller);
         try {
@@ -100,8 +101,8 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
             throw new OperationException(self + " is the only member of a new cluster, but is not serving yet. It keeps"
                     + " trying; `mfsha status` and its log show the reason");
         }
-        return self + " is the leader in epoch " + core.view().leaderEpoch()
-                + ". Add a candidate and a witness under new names with `mfsha member add`";
+        return Outcome.of(self + " is the leader in epoch " + core.view().leaderEpoch()
+                + ". Add a candidate and a witness under new names with `mfsha member add`");
     }
 
     /** Submits the request, and returns the changes that this host's files make to the configuration. */

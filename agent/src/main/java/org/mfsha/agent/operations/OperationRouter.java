@@ -15,6 +15,7 @@ import org.mfsha.node.control.Caller;
 import org.mfsha.node.control.OperationException;
 import org.mfsha.node.control.OperationTable;
 import org.mfsha.node.control.OperationType;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.control.Wire;
 import org.mfsha.node.workers.Failures;
 
@@ -66,7 +67,10 @@ public final class OperationRouter {
         var line = new ControlLine(Wire.request(type, request, caller));
         try (Replies<ControlLine> replies = requester.open(node, Requests.OPERATION, line)) {
             return Wire.readReply(type, () -> replies.next().json(), caller);
-        } catch (OperationException | RemoteException e) {
+        } catch (OperationException e) {
+            throw new OperationException(new Outcome(
+                    node + " reported: " + e.getMessage(), e.outcome().facts()));
+        } catch (RemoteException e) {
             throw new OperationException(node + " reported: " + e.getMessage());
         } catch (IOException e) {
             return operation.onUnreachable(node, Failures.message(e));

@@ -13,9 +13,10 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.node.control.Api;
 import org.mfsha.node.control.Caller;
 import org.mfsha.node.control.OperationException;
+import org.mfsha.node.control.Outcome;
 
 /** Implements {@code mfsha pause}, which suspends automatic failover. It is executed on the leader. */
-public final class PauseOperation implements RoutedOperation<Api.Pause, String> {
+public final class PauseOperation implements RoutedOperation<Api.Pause, Outcome> {
     /** Longer than the time for which a leader tries to get a pause accepted. */
     static final Duration OUTCOME_TIMEOUT = Duration.ofMillis(2_600);
 
@@ -48,7 +49,7 @@ public final class PauseOperation implements RoutedOperation<Api.Pause, String> 
     }
 
     @Override
-    public String run(Api.Pause request, Caller caller) throws OperationException {
+    public Outcome run(Api.Pause request, Caller caller) throws OperationException {
         long millis = request.millis();
         long nanos = TimeUnit.MILLISECONDS.toNanos(millis);
         long earliestEnd = BootClock.nanos() + nanos;
@@ -59,8 +60,10 @@ public final class PauseOperation implements RoutedOperation<Api.Pause, String> 
             throw new OperationException("could not pause: too few nodes accepted the pause in time; "
                     + "`mfsha status` shows which nodes are unreachable");
         }
-        return "paused until " + Instant.ofEpochSecond((System.currentTimeMillis() + millis) / 1_000) + ": " + self
-                + " remains the leader and no node takes over, even after a failure; `mfsha resume` ends the pause";
+        return Outcome.of(
+                "paused until " + Instant.ofEpochSecond((System.currentTimeMillis() + millis) / 1_000) + ": " + self
+                        + " remains the leader and no node takes over, even after a failure; "
+                + "`mfsha resume` ends the pause");
     }
 
     private static boolean isPaused(Coordinator.View view, long earliestEnd) {

@@ -8,15 +8,16 @@ import org.mfsha.node.control.Api;
 import org.mfsha.node.control.Caller;
 import org.mfsha.node.control.Operation;
 import org.mfsha.node.control.OperationException;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.storage.RejectedEntries;
 
 /** Implements {@code mfsha skip-entry}. */
-public record SkipEntryOperation(RejectedEntries rejected) implements Operation<Api.SkipEntry, String> {
+public record SkipEntryOperation(RejectedEntries rejected) implements Operation<Api.SkipEntry, Outcome> {
     @Override
-    public String run(Api.SkipEntry request, Caller caller) throws OperationException {
+    public Outcome run(Api.SkipEntry request, Caller caller) throws OperationException {
         try {
-            return rejected.skip(request.version()).describe()
-                    + ". It is skipped from now on, and the standby is being rebuilt.";
+            return Outcome.of(rejected.skip(request.version()).describe()
+                    + ". It is skipped from now on, and the standby is being rebuilt.");
         } catch (IOException e) {
             throw new OperationException("nothing was skipped: " + e.getMessage());
         }
@@ -31,7 +32,8 @@ public record SkipEntryOperation(RejectedEntries rejected) implements Operation<
         entry = rejected.awaitBlocking(Duration.ofSeconds(5));
         return new Api.SkipState(
                 entry.isPresent()
-                        ? Optional.of(run(new Api.SkipEntry(entry.get().version()), caller))
+                        ? Optional.of(run(new Api.SkipEntry(entry.get().version()), caller)
+                                .message())
                         : Optional.empty(),
                 rejected.isUnresolved());
     }

@@ -19,6 +19,7 @@ import org.mfsha.core.protocol.Event;
 import org.mfsha.node.control.Api;
 import org.mfsha.node.control.Caller;
 import org.mfsha.node.control.OperationException;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.status.Problem;
 import org.mfsha.node.status.Risk;
 import org.mfsha.node.status.TakeoverRecord;
@@ -35,7 +36,7 @@ import org.mfsha.node.workers.Workers;
  *
  * <p>The operator's hooks run first and can veto the switchover, except during an agent shutdown.
  */
-public final class SwitchoverOperation implements RoutedOperation<Api.Switchover, String> {
+public final class SwitchoverOperation implements RoutedOperation<Api.Switchover, Outcome> {
     private static final Logger LOG = System.getLogger(SwitchoverOperation.class.getName());
     private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(3);
     private static final long SECOND_MILLIS = 1_000;
@@ -94,32 +95,32 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     }
 
     @Override
-    public String onUnreachable(NodeId node, String reason) throws OperationException {
+    public Outcome onUnreachable(NodeId node, String reason) throws OperationException {
         throw new OperationException(
                 node + " did not respond (" + reason + "): check `mfsha status` for the current leader");
     }
 
     /** Performs the switchover. A dry run only reports what would happen. */
     @Override
-    public String run(Api.Switchover request, Caller caller) throws OperationException, InterruptedException {
+    public Outcome run(Api.Switchover request, Caller caller) throws OperationException, InterruptedException {
         Optional<NodeId> target = target(request);
         if (request.dryRun()) {
-            return dryRun(target, request.force());
+            return Outcome.of(dryRun(target, request.force()));
         }
-        Outcome outcome = switchOver(target, request.force(), caller::progress);
+        Completed outcome = switchOver(target, request.force(), caller::progress);
         TakeoverRecord takeover = outcome.takeover();
         long millis = Duration.between(
                         takeover.startedAt(), takeover.listeningAt().orElseThrow())
                 .toMillis();
-        return describe(takeover)
+        return Outcome.of(describe(takeover)
                 + (caller.wantsProgress()
                         ? "; its mfsmaster was serving " + millis + " ms after the takeover started"
                         : "")
-                + (outcome.lost().isEmpty() ? "" : "\nWARNING: " + Risk.describe(outcome.lost()));
+                + (outcome.lost().isEmpty() ? "" : "\nWARNING: " + Risk.describe(outcome.lost())));
     }
 
     /** A completed switchover, and the risks that it has caused, such as that no node can take over any more. */
-    private record Outcome(TakeoverRecord takeover, List<Risk> lost) {}
+    private record Completed(TakeoverRecord takeover, List<Risk> lost) {}
 
     private static String describe(TakeoverRecord takeover) {
         return takeover.leader() + " is the leader in epoch " + takeover.epoch();
@@ -219,12 +220,12 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         return self + " would switch over to " + successor + " now" + protection.forecast(successor);
     }
 
-    private Outcome switchOver(Optional<NodeId> target, boolean force, Consumer<String> progress)
+    private Completed switchOver(Optional<NodeId> target, boolean force, Consumer<String> progress)
             throws OperationException, InterruptedException {
         return switchOver(target, force, progress, () -> {});
     }
 
-    private Outcome switchOver(Optional<NodeId> target, boolean force, Consumer<String> progress, Precondition permit)
+    private Completed switchOver(Optional<NodeId> target, boolean force, Consumer<String> progress, Precondition permit)
             throws OperationException, InterruptedException {
         if (!force && target.isPresent()) {
             refuseIfDegraded(target.get().name());
@@ -248,7 +249,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         if (wasProtected) {
             protection.await(takeover, electedAt, progress);
         }
-        return new Outcome(takeover, lost);
+        return new Completed(takeover, lost);
     }
 
     /** Waits, while clients are still served, until the successor has replayed the current entries, and returns it. */

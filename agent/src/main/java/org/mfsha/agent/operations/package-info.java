@@ -2,11 +2,12 @@
  * The operations that an operator can request, one class for each. To add an operation:
  *
  * <ol>
- *   <li>Declare the operation, with a record for its arguments, in {@link org.mfsha.node.control.Api}.
- *   <li>Implement {@link org.mfsha.node.control.Operation} and register it in {@code AgentOperations}. If the
- *       operation can be requested on any node but must be executed on a specific one, implement
- *       {@link org.mfsha.agent.operations.RoutedOperation} and add it to the router. The target node must be a
- *       candidate, because a witness accepts no requests.
+ *   <li>Declare the operation, with a record for its arguments, in {@link org.mfsha.node.control.Api}. Its result is
+ *       a record too. A fact that a program needs is a component of it, and never only a part of a message.
+ *   <li>Implement {@link org.mfsha.node.control.Operation} and register it in {@code AgentOperations}, or in
+ *       {@code CandidateOperations} if it needs this node's metadata. If the operation can be requested on any node but
+ *       must be executed on a specific one, implement {@link org.mfsha.agent.operations.RoutedOperation} and add it to
+ *       the router. The target node must be a candidate, because a witness executes no forwarded operations.
  *   <li>Write the CLI command in {@code cli} and register it in {@code Cli.commands}. The manual page and shell
  *       completion are generated from it.
  *   <li>{@code ReferenceTest} regenerates {@code docs/reference/manual.md}. {@code GuideTest} requires an example in

@@ -17,7 +17,6 @@ import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.EvictionStore;
 import org.mfsha.agent.cluster.KnownConnections;
-import org.mfsha.agent.cluster.LastServedFile;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.MessageDispatcher;
 import org.mfsha.agent.cluster.Network;
@@ -32,6 +31,9 @@ import org.mfsha.agent.monitoring.StartMonitor;
 import org.mfsha.agent.monitoring.http.WebServer;
 import org.mfsha.agent.monitoring.readiness.ReadinessMonitor;
 import org.mfsha.agent.network.crypto.KeyRing;
+import org.mfsha.agent.network.requests.RequestHandlers;
+import org.mfsha.agent.network.requests.Requests;
+import org.mfsha.agent.operations.mounts.HostProbe;
 import org.mfsha.agent.operations.mounts.LocalMounts;
 import org.mfsha.agent.operations.settings.SettingsSync;
 import org.mfsha.agent.role.LeaderController;
@@ -63,7 +65,6 @@ import org.mfsha.node.key.KeyException;
 import org.mfsha.node.key.KeyFile;
 import org.mfsha.node.status.ProblemRegistry;
 import org.mfsha.node.status.Role;
-import org.mfsha.node.storage.BootId;
 import org.mfsha.node.storage.ElectionSettings;
 import org.mfsha.node.storage.ElectionSettingsFile;
 import org.mfsha.node.storage.IncarnationNumber;
@@ -79,37 +80,39 @@ import org.mfsha.node.workers.Workers;
  * <pre>
  * Cluster (network, event queue, shared state) --> LocalNode (Candidate or Witness) --> CoreLoop --> operations, HTTP
  * </pre>
+ *
+ * <p>{@link AgentTasks} starts and stops them.
  */
 public final class Agent implements AutoCloseable {
     private static final Logger LOG = System.getLogger(Agent.class.getName());
 
-    private static final long HEARTBEAT_MILLIS = 500;
-    private static final long VIRTUAL_IP_POLL_MILLIS = 200;
-    private static final long PING_MILLIS = 250;
-    private static final long TRIM_MILLIS = 1_000;
     private static final Duration OPERATION_TIMEOUT = Duration.ofSeconds(60);
 
     private final Config config;
-    private final InstanceLock lock;
+    final InstanceLock lock;
     private final UpgradeDetector upgradeDetector = UpgradeDetector.ofThisProcess();
     private final CountDownLatch failed = new CountDownLatch(1);
     private final ThreadFailures failures = new ThreadFailures(failed::countDown);
     private final DiskMonitor disk;
-    private final InSyncWriter inSyncWriter;
+    final InSyncWriter inSyncWriter;
     private final MessageDispatcher dispatcher;
-    private final Cluster cluster;
+    final Cluster cluster;
     private final KnownConnections connections = new KnownConnections();
-    private final ReadinessMonitor readiness;
-    private final LocalNode node;
-    private final SystemdNotifier systemd;
-    private final CoreLoop core;
-    private final HeartbeatSender heartbeats;
+    final ReadinessMonitor readiness;
+    final LocalNode node;
+    final SystemdNotifier systemd;
+    final CoreLoop core;
+    final HeartbeatSender heartbeats;
     private final StatusCollector status;
-    private final AgentOperations operations;
-    private final LocalMounts localMounts;
-    private final WebServer web;
+    final AgentOperations operations;
+    final LocalMounts localMounts;
+    final WebServer web;
+    final RequestService requests;
+    final StartMonitor nextStart;
+    final HeapTrimmer heapTrimmer = HeapTrimmer.ofThisProcess();
+    private final TaskTable tasks;
     private Optional<ControlServer> control = Optional.empty();
-    private final ScheduledExecutorService timer = Workers.scheduler("timer");
+    final ScheduledExecutorService timer = Workers.scheduler("timer");
 
     private Agent(Config config, KeyRing keys, InstanceLock lock) throws IOException, InterruptedException {
         this.config = config;
@@ -170,10 +173,8 @@ public final class Agent implements AutoCloseable {
                     voterState.accepted().records().isEmpty());
             candidate = Optional.of(new Candidate(current, host, cluster, readiness));
         }
-        this.node = candidate.isPresent()
-                ? candidate.get()
-                : new Witness(config, view, network, cluster.stepDown(), cluster.evictions(), readiness);
-        Optional<ReplicaController> replica = candidate.map(Candidate::replica);
+        this.node = candidate.isPresent() ? candidate.get() : new Witness(config, view, readiness);
+        Optional<ReplicaController> replica = candidate.map(local -> local.replica);
         this.systemd = new SystemdNotifier(
                 ServiceManager.fromEnvironment(System.getenv()),
                 current -> Role.of(
@@ -193,9 +194,7 @@ public final class Agent implements AutoCloseable {
                 cluster.events(),
                 candidate
                         .map(local -> (ElectionStateMachine) new UnmanagedMasterVeto(
-                                voter,
-                                local.unmanagedMaster()::ownsVirtualIp,
-                                local.replica()::isImportingInstallation))
+                                voter, local.unmanagedMaster::ownsVirtualIp, local.replica::isImportingInstallation))
                         .orElse(voter),
                 () -> replica.map(ReplicaController::status).orElse(ReplicaStatus.EMPTY),
                 new ActionRunner(
@@ -211,7 +210,7 @@ public final class Agent implements AutoCloseable {
                     takeoverTimer.observe(latest);
                     view.set(latest);
                     view.countProtection(members.config().synchronous());
-                    node.observe(latest);
+                    node.candidate().ifPresent(local -> local.hooks.observe(latest));
                     systemd.observe(latest);
                     web.observe(latest);
                     inSyncWriter.observe(latest);
@@ -222,8 +221,23 @@ public final class Agent implements AutoCloseable {
         this.operations = new AgentOperations(config, cluster, node, status, readiness.settings());
         operations.addRouted(pauses, peerFilter, dispatcher.nonMembers(), dispatcher.voters(), incarnations);
         this.localMounts = operations.addMountOperations(connections);
+        this.requests = new RequestService(network, requestHandlers());
+        this.nextStart = new StartMonitor(config.source().file());
         members.setListener(this::membersChanged);
         registerProblemSources(cluster.problems(), pauses);
+        this.tasks = AgentTasks.of(this);
+    }
+
+    private RequestHandlers requestHandlers() {
+        var handlers = new RequestHandlers()
+                .add(Requests.TEST_DISK, _ -> cluster.stepDown().testDisk())
+                .add(Requests.MERGE_EVICTIONS, cluster.evictions()::merge)
+                .add(Requests.PROBE_HOST, HostProbe::probe);
+        if (node.candidate().isPresent()) {
+            handlers.addStreaming(Requests.OPERATION, operations.router()::executeForwarded);
+        }
+        node.addHandlers(handlers);
+        return handlers;
     }
 
     /**
@@ -285,49 +299,7 @@ public final class Agent implements AutoCloseable {
 
     private void run() throws IOException, InterruptedException {
         Thread.setDefaultUncaughtExceptionHandler(failures);
-        if (config.cluster().self().kind().hasReplica()) {
-            var lastServed = new LastServedFile(config.local().dataPath(), BootId.read(), connections);
-            lastServed.load();
-            Workers.startPeriodic("last-served", LastServedFile.INTERVAL, failed, lastServed::save);
-        }
-        node.start(operations.router()::executeForwarded);
-        inSyncWriter.start(stored -> cluster.events().post(new Event.InSyncStored(stored)));
-        core.start();
-        configureFailback(config);
-        dispatcher.setElectionListener(event -> {
-            if (event instanceof Event.Received received) {
-                cluster.network().registerPeers(received.message());
-            }
-            cluster.events().post(event);
-        });
-        node.startBackgroundTasks();
-        var nextStart = new StartMonitor(config.source().file());
-        cluster.problems().register(nextStart);
-        nextStart.start(failed);
-        Workers.startOptional(
-                "lost-host-reset",
-                Workers.Priority.INHERITED,
-                () -> new LostHostReset(config.master().ports().chunkservers())
-                        .run(cluster.members(), cluster.peers(), cluster.chunkservers(), failed, connections));
-        Workers.startOptional("local-mounts", Workers.Priority.NORMAL, () -> localMounts.run(failed));
-        readiness.share();
-        Workers.repeat(timer, HEARTBEAT_MILLIS, heartbeats::send);
-        HeapTrimmer trimmer = HeapTrimmer.ofThisProcess();
-        Workers.repeat(timer, TRIM_MILLIS, () -> Workers.runOptional(trimmer::collectIfNeeded));
-        if (cluster.network().listenAddresses().size() > 1) {
-            Workers.repeat(timer, PING_MILLIS, cluster.network()::ping);
-        }
-        if (config.cluster().isExternal()) {
-            Workers.repeat(timer, VIRTUAL_IP_POLL_MILLIS, node::pollVirtualIp);
-        }
-        control = Optional.of(new ControlServer(config.local().controlSocket(), operations.table(), OPERATION_TIMEOUT));
-        web.start();
-        systemd.markStarted();
-        Workers.startOptional(
-                "watchdog",
-                Workers.Priority.INHERITED,
-                () -> systemd.keepAliveWhileDiskIsBlocked(cluster.stepDown().disk(), failed));
-        SighupHandler.install(operations::reloadOnSignal);
+        tasks.start();
         LOG.log(
                 Level.INFO,
                 "agent started on {0} as a {1}; cluster nodes: {2}",
@@ -336,11 +308,39 @@ public final class Agent implements AutoCloseable {
                 config.cluster().nodes());
     }
 
+    void startInSyncWriter() {
+        inSyncWriter.start(stored -> cluster.events().post(new Event.InSyncStored(stored)));
+    }
+
+    /** Passes the other nodes' messages to the core from now on. */
+    void joinElection() {
+        configureFailback(config);
+        dispatcher.setElectionListener(event -> {
+            if (event instanceof Event.Received received) {
+                cluster.network().registerPeers(received.message());
+            }
+            cluster.events().post(event);
+        });
+    }
+
+    void resetLostHosts() throws InterruptedException {
+        new LostHostReset(config.master().ports().chunkservers())
+                .run(cluster.members(), cluster.peers(), cluster.chunkservers(), failed, connections);
+    }
+
+    void openControlSocket() throws IOException {
+        control = Optional.of(new ControlServer(config.local().controlSocket(), operations.table(), OPERATION_TIMEOUT));
+    }
+
+    void closeControlSocket() throws IOException {
+        control.orElseThrow().close();
+    }
+
     /** Applies a reloaded configuration. */
     private void reconfigure(Config changed) {
         Logging.setLevel(changed.value(Key.LOG_LEVEL));
         cluster.members().reconfigure(changed);
-        node.reconfigure(cluster.members().config());
+        node.candidate().ifPresent(local -> local.reconfigure(cluster.members().config()));
         configureFailback(changed);
     }
 
@@ -359,7 +359,7 @@ public final class Agent implements AutoCloseable {
      */
     private void membersChanged(Config changed) {
         cluster.network().updatePeers();
-        node.membersChanged(changed);
+        node.candidate().ifPresent(local -> local.replica.reconfigure(changed));
         web.reconfigure(changed);
     }
 
@@ -381,6 +381,11 @@ public final class Agent implements AutoCloseable {
         registry.register(disk::problems);
         registry.registerSingle(failures::problem);
         registry.registerSingle(upgradeDetector::problem);
+        registry.register(nextStart);
+        if (node.candidate().isPresent()) {
+            registry.register(() -> ProblemCollector.rejectedPeers(
+                    requests.rejectedPeers(), cluster.members().cluster()));
+        }
     }
 
     ProblemRegistry problems() {
@@ -397,27 +402,19 @@ public final class Agent implements AutoCloseable {
      * the files are kept. The operator's hooks are notified last, when all this has happened.
      */
     @Override
-    public void close() throws IOException {
+    public void close() {
         failures.shuttingDown();
-        systemd.notifyStopping();
-        readiness.close();
-        if (!node.stopForPlainMaster(() -> systemd.extendTimeout(LeaderController.SAVE_TIMEOUT.plusMinutes(1)))) {
+        tasks.close();
+    }
+
+    /** Hands the leadership over, unless {@code mfsha leave --master} is stopping this agent. */
+    void endLeadership() {
+        Runnable extendTimeout = () -> systemd.extendTimeout(LeaderController.SAVE_TIMEOUT.plusMinutes(1));
+        if (!node.candidate()
+                .map(local -> local.stopForPlainMaster(extendTimeout))
+                .orElse(false)) {
             handOver();
         }
-        timer.shutdownNow();
-        if (control.isPresent()) {
-            control.get().close();
-        }
-        web.close();
-        try {
-            core.stop();
-            inSyncWriter.flush();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        node.close();
-        cluster.network().close();
-        lock.close();
     }
 
     private void handOver() {

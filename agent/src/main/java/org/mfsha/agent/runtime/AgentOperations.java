@@ -6,7 +6,6 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.Members;
@@ -17,7 +16,6 @@ import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.leader.ReplayBarrier;
 import org.mfsha.agent.operations.CrashMasterOperation;
 import org.mfsha.agent.operations.FailoverManagerOperations;
-import org.mfsha.agent.operations.FailoverOperation;
 import org.mfsha.agent.operations.FinishKeyRotationOperation;
 import org.mfsha.agent.operations.LostChangesOperation;
 import org.mfsha.agent.operations.MaintenanceOperation;
@@ -44,16 +42,20 @@ import org.mfsha.node.config.Node;
 import org.mfsha.node.control.Api;
 import org.mfsha.node.control.OperationException;
 import org.mfsha.node.control.OperationTable;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.storage.PeerIncarnations;
 
-/** Creates the operations that this agent offers to its clients and to other nodes. Thread-safe. */
+/**
+ * Lists the operations that every agent offers to its clients and to other nodes. {@link CandidateOperations} adds
+ * those of a candidate. Thread-safe.
+ */
 final class AgentOperations {
     private static final Logger LOG = System.getLogger(AgentOperations.class.getName());
 
     private final NodeId self;
     private final boolean externalElection;
     private final Cluster cluster;
-    private final LocalNode node;
+    private final Optional<Candidate> candidate;
     private final StatusCollector status;
     private final OperationTable table = new OperationTable();
     private final OperationRouter router;
@@ -72,48 +74,54 @@ final class AgentOperations {
         this.self = new NodeId(config.cluster().self().name());
         this.externalElection = config.cluster().isExternal();
         this.cluster = cluster;
-        this.node = node;
+        this.candidate = node.candidate();
         this.status = status;
         this.router = new OperationRouter(self, cluster.network(), table);
         this.switchover = new SwitchoverOperation(
                 self,
                 cluster.core(),
-                node.hooks(),
+                candidate.map(local -> local.hooks),
                 cluster.history(),
                 (standby, version, timeout) -> ReplayBarrier.await(cluster.network(), standby, version, timeout),
                 cluster.health(),
                 new Protection(cluster.view(), status::risks, cluster.stepDown()::loadTime));
         long promotionMillis = config.cluster().settleMillis() + config.value(Key.START_TIMEOUT_MILLIS);
         this.failoverManager = new FailoverManagerOperations(
-                cluster.core(), node::pollVirtualIp, node::hasUnmanagedMaster, Duration.ofMillis(promotionMillis));
+                cluster.core(),
+                () -> candidate.ifPresent(Candidate::pollVirtualIp),
+                () -> candidate
+                        .filter(local -> local.unmanagedMaster.isRunning())
+                        .isPresent(),
+                Duration.ofMillis(promotionMillis));
         this.reload =
                 new ReloadOperation(cluster.members()::config, cluster.network().keys(), settingsSync);
         this.settings = new SettingsOperation(cluster.members()::config);
         this.permits = new RestartPermits(cluster.members()::cluster, cluster.peers());
-        var failover = new FailoverOperation(self, cluster.core(), node);
 
         table.add(Api.STATUS, (_, _) -> status.collect());
         table.add(Api.HISTORY, (_, _) -> cluster.history().all());
         table.add(
                 Api.VERIFICATIONS,
-                (_, _) -> node.verifications().map(VerificationLog::all).orElse(List.of()));
+                (_, _) -> candidate.map(local -> local.verifications.all()).orElse(List.of()));
         table.add(Api.LOST, new LostChangesOperation(self.name(), cluster.history()));
         table.add(Api.ACKNOWLEDGE_LOSSES, (_, _) -> {
             try {
-                return cluster.history().acknowledgeLosses();
+                return Outcome.of(cluster.history().acknowledgeLosses());
             } catch (IOException e) {
                 throw new OperationException("could not store the acknowledgement: " + e.getMessage());
             }
         });
-        table.add(Api.FAILOVER_PREVIEW, (_, _) -> failover.preview());
-        table.add(Api.FAILOVER, failover);
+
         table.add(Api.RELOAD, reload);
         table.add(
                 Api.FINISH_KEY_ROTATION,
                 new FinishKeyRotationOperation(
                         cluster.members()::config, cluster.network().keys()));
         failoverManager.addTo(table);
-        node.addOperations(table, failoverManager);
+        candidate.ifPresentOrElse(
+                local -> CandidateOperations.addTo(table, local, cluster, failoverManager),
+                () -> table.refuseOthers(
+                        "a witness has no metadata and no MooseFS configuration: run this command on a candidate"));
     }
 
     /**
@@ -136,7 +144,12 @@ final class AgentOperations {
         router.add(
                 Api.MAINTENANCE,
                 new MaintenanceOperation(
-                        members::cluster, node.maintenance(), node.dissolution(), core, switchover, node.hooks()));
+                        members::cluster,
+                        candidate.map(local -> local.maintenance),
+                        candidate.map(local -> local.dissolution),
+                        core,
+                        switchover,
+                        candidate.map(local -> local.hooks)));
         var member = new MemberOperation(
                 members, peerFilter, status::risks, nonMembers, core, voters, incarnations, cluster.network()::send);
         router.add(Api.MEMBER_ADD, member);
@@ -147,14 +160,27 @@ final class AgentOperations {
         router.add(
                 Api.CRASH_MASTER,
                 new CrashMasterOperation(
-                        status::risks, () -> permits.isRestartPending(BootClock.nanos()), node::crashMaster));
-        router.add(Api.VERIFY, new VerifyOperation(members::cluster, node.verifyService(), node::notReadyReason));
+                        status::risks,
+                        () -> permits.isRestartPending(BootClock.nanos()),
+                        () -> candidate
+                                .map(local -> local.replica.leader().lease().crashMaster())
+                                .orElse(false)));
+        router.add(
+                Api.VERIFY,
+                new VerifyOperation(
+                        members::cluster,
+                        candidate.map(local -> local.verifyService),
+                        () -> candidate.orElseThrow().notReadyReason()));
         router.add(Api.SETTINGS, settings);
     }
 
     /** Adds the operations that release the locks of ended mounts, and returns the task for those of this host. */
     LocalMounts addMountOperations(KnownConnections connections) throws IOException {
-        LocalMounts mounts = new MountOperations(cluster.state(), cluster.network(), router, node::sessions)
+        LocalMounts mounts = new MountOperations(
+                        cluster.state(),
+                        cluster.network(),
+                        router,
+                        () -> candidate.flatMap(local -> local.replica.leader().sessions()))
                 .newLocalMounts(connections);
         table.add(Api.FORMER_MOUNTS, (_, _) -> mounts.former());
         return mounts;
@@ -176,7 +202,10 @@ final class AgentOperations {
      * down. The core repeats the request after the next delay.
      */
     void failBack(NodeId target) {
-        if (node.serving().filter(serving -> serving.recovery().active()).isEmpty()
+        if (candidate
+                        .flatMap(Candidate::serving)
+                        .filter(serving -> serving.recovery().active())
+                        .isEmpty()
                 && !permits.isRestartPending(BootClock.nanos())) {
             switchover.failBack(target, () -> requireSamePriorities(target), () -> {
                 Optional<String> refusal =

@@ -115,8 +115,7 @@ public final class DaemonProcess implements Daemon {
     private static void close(Agent agent, LogWriter log) throws InterruptedException {
         try {
             agent.close();
-        } catch (IOException e) {
-            LOG.log(Level.ERROR, "could not shut down the agent cleanly", e);
+
         } finally {
             log.flush();
         }

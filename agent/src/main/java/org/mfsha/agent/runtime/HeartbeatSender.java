@@ -77,8 +77,8 @@ final class HeartbeatSender {
                         SharedSettings.of(cluster.members().config()).summary(self().kind())),
                 pause.map(PauseNotice::problem).filter(problem -> !problem.isEmpty()),
                 cluster.history().reportedBy(self().name()),
-                node.serving(),
-                node.metaloggers());
+                node.candidate().flatMap(Candidate::serving),
+                node.candidate().map(candidate -> candidate.metaloggers.known()));
     }
 
     /** This is not done on receipt, because it writes to the disk, which must not delay messages or reports. */

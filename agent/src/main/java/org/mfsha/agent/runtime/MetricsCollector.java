@@ -1,6 +1,5 @@
 package org.mfsha.agent.runtime;
 
-import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PeerTable;
@@ -49,8 +48,8 @@ final class MetricsCollector {
                 history.all(),
                 history.countsByReason(),
                 network.health(),
-                node.archiveStatus(),
-                node.verifications().flatMap(VerificationLog::last),
+                node.candidate().flatMap(candidate -> candidate.archiveService.status()),
+                node.candidate().flatMap(candidate -> candidate.verifications.last()),
                 disk.problem().map(Problem::message),
                 ProcessStats::ofThisProcess);
     }

@@ -142,7 +142,9 @@ final class StatusCollector {
 
     private RiskRule ruleFor(Status status) {
         return new RiskRule(
-                status, members.cluster().isExternal(), mode(status.leader()) == SynchronousStandbys.Mode.STRICT);
+                status,
+                members.cluster().isExternal(),
+                members.config().synchronous() == SynchronousStandbys.Mode.STRICT);
     }
 
     /**
@@ -186,7 +188,7 @@ final class StatusCollector {
     /** Returns the facts that only the leader knows; empty if its report is missing or old. */
     private Optional<Serving> serving(String leader) {
         return isSelf(leader)
-                ? localNode.serving()
+                ? localNode.candidate().flatMap(Candidate::serving)
                 : health.reports().current(leader, true, BootClock.nanos()).flatMap(NodeReport::serving);
     }
 
@@ -213,9 +215,12 @@ final class StatusCollector {
         return Optional.of(new SynchronousStatus(
                 standbys,
                 view.synchronousSince(),
-                localNode.meanReplyWaitMicros(),
+                localNode
+                        .candidate()
+                        .flatMap(candidate -> candidate.replica.report().meanReplyWaitMicros()),
                 Optional.of(view.protection().fallbacks()),
-                Optional.of(view.protection().unprotected().toMillis())));
+                Optional.of(view.protection().unprotected().toMillis()),
+                leader.flatMap(this::modeOf).map(SynchronousStandbys.Mode.STRICT::equals)));
     }
 
     /**
@@ -223,10 +228,13 @@ final class StatusCollector {
      * reloaded it only on the leader.
      */
     private SynchronousStandbys.Mode mode(Optional<String> leader) {
-        return leader.filter(name -> !isSelf(name))
-                .map(health.settings()::get)
-                .flatMap(SharedSettings::synchronousIn)
-                .orElse(members.config().synchronous());
+        return leader.flatMap(this::modeOf).orElse(members.config().synchronous());
+    }
+
+    private Optional<SynchronousStandbys.Mode> modeOf(String node) {
+        return isSelf(node)
+                ? Optional.of(members.config().synchronous())
+                : Optional.ofNullable(health.settings().get(node)).flatMap(SharedSettings::synchronousIn);
     }
 
     /**

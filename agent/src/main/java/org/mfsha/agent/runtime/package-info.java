@@ -1,8 +1,10 @@
 /**
  * The agent process: creates and connects all components, and executes the core's decisions.
  *
- * <p>{@link org.mfsha.agent.runtime.Agent} only connects the components and starts and stops them. Everything that
- * differs between a candidate and a witness is behind {@link org.mfsha.agent.runtime.LocalNode}.
+ * <p>{@link org.mfsha.agent.runtime.Agent} connects the components that every node has, and
+ * {@link org.mfsha.agent.runtime.Candidate} those that a witness lacks. {@link org.mfsha.agent.runtime.AgentTasks}
+ * lists all tasks in their order of start and stop. {@link org.mfsha.agent.runtime.AgentOperations} and
+ * {@link org.mfsha.agent.runtime.CandidateOperations} list the operations.
  *
  * <p>A single thread ({@link org.mfsha.agent.runtime.CoreLoop}) takes events from a queue, passes them to the core, and
  * executes the resulting actions. It blocks only to fsync the voter state, and to fsync the standby's changelog when

@@ -11,7 +11,6 @@ import java.util.function.BooleanSupplier;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.node.checks.ResourceProbes;
-import org.mfsha.node.workers.Workers;
 
 /**
  * Tests whether the host would give a takeover its files, descriptors and threads. A standby replicates without
@@ -51,16 +50,14 @@ public final class TakeoverCheck {
      *
      * @param isLeader suspends the test, which must not compete with a takeover or a serving mfsmaster
      */
-    public void start(BooleanSupplier isLeader, CountDownLatch stop) {
-        Workers.startOptional("takeover-check", Workers.Priority.INHERITED, () -> {
-            Duration delay;
-            do {
-                if (!isLeader.getAsBoolean()) {
-                    run();
-                }
-                delay = failure.isEmpty() ? INTERVAL : INTERVAL_AFTER_FAILURE;
-            } while (!stop.await(delay.toMillis(), TimeUnit.MILLISECONDS));
-        });
+    public void repeat(BooleanSupplier isLeader, CountDownLatch stop) throws InterruptedException {
+        Duration delay;
+        do {
+            if (!isLeader.getAsBoolean()) {
+                run();
+            }
+            delay = failure.isEmpty() ? INTERVAL : INTERVAL_AFTER_FAILURE;
+        } while (!stop.await(delay.toMillis(), TimeUnit.MILLISECONDS));
     }
 
     void run() {

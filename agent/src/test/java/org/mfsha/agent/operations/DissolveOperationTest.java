@@ -28,13 +28,14 @@ final class DissolveOperationTest {
     @BeforeEach
     void dissolve() throws Exception {
         new Dissolution(data).recordLastLeader(1);
-        assertThat(request("m1", true)).isEqualTo(Api.SetMaintenance.DISSOLVED);
+        assertThat(request("m1", true)).contains("m1 has dissolved the cluster");
     }
 
     /** Loads the state for each request, as after a restart. */
     private String request(String origin, boolean dissolved) throws IOException, OperationException {
         return new DissolveOperation(new Dissolution(data), new CoreClient(new EventQueue(), view))
-                .run(Api.SetMaintenance.ofDissolution("m2", dissolved, "root"), Caller.LOCAL.onNode(origin));
+                .run(Api.SetMaintenance.ofDissolution("m2", dissolved, "root"), Caller.LOCAL.onNode(origin))
+                .message();
     }
 
     @Test

@@ -130,14 +130,20 @@ final class MemberOperationTest {
         assertRefused(add("m2", "127.0.0.9"), "already a member of the cluster, as the candidate m2@127.0.0.3");
         assertRefused(add("self", "127.0.0.1+127.0.0.9"), "also specify --witness");
         assertRefused(add("m3", "127.0.0.9"), "mfsha invite --for m3@127.0.0.9 | ssh root@127.0.0.9 mfsha join");
-        assertRefused(add("m3", "127.0.0.9"), "[no-heartbeat]");
+        assertThatThrownBy(
+                        () -> operation(Views.leading(LeaderStage.SERVING)).run(add("m3", "127.0.0.9"), Caller.LOCAL))
+                .isInstanceOfSatisfying(
+                        OperationException.class,
+                        e -> assertThat(e.outcome().facts()).containsEntry("awaitsHeartbeat", true));
         assertThatThrownBy(() -> operation(Views.idle(Views.HOT)).targetNode(remove("m2")))
                 .hasMessageContaining("no leader");
     }
 
     @Test
     void addingExistingMemberIsIdempotent() throws OperationException {
-        assertThat(operation(Views.leading(LeaderStage.SERVING)).run(add("m2", "127.0.0.3"), Caller.LOCAL))
+        assertThat(operation(Views.leading(LeaderStage.SERVING))
+                        .run(add("m2", "127.0.0.3"), Caller.LOCAL)
+                        .message())
                 .isEqualTo("m2 is already a member of the cluster: m1, m2, self");
     }
 

@@ -19,6 +19,7 @@ import org.mfsha.node.control.Operation;
 import org.mfsha.node.control.OperationException;
 import org.mfsha.node.control.OperationTable;
 import org.mfsha.node.control.OperationType;
+import org.mfsha.node.control.Outcome;
 
 final class OperationRouterTest {
     private static final NodeId M1 = new NodeId("m1");
@@ -61,25 +62,25 @@ final class OperationRouterTest {
     void forwardsRequestAndOriginAndReturnsProgress() throws Exception {
         var steps = new ArrayList<String>();
 
-        String result = forward(Api.PAUSE, PAUSE, Caller.withProgress(steps::add), (request, caller) -> {
+        Outcome result = forward(Api.PAUSE, PAUSE, Caller.withProgress(steps::add), (request, caller) -> {
             caller.progress("half\ndone");
-            return "{" + caller.origin() + "\n" + request.equals(PAUSE);
+            return Outcome.of("{" + caller.origin() + "\n" + request.equals(PAUSE));
         });
 
-        assertThat(result).isEqualTo("{m1\ntrue");
+        assertThat(result.message()).isEqualTo("{m1\ntrue");
         assertThat(steps).containsExactly("half\ndone");
     }
 
     @Test
     void forwardsRequestWithoutArguments() throws Exception {
-        String result = forward(Api.RESUME, Api.EMPTY, Caller.LOCAL, (_, caller) -> caller.origin());
+        Outcome result = forward(Api.RESUME, Api.EMPTY, Caller.LOCAL, (_, caller) -> Outcome.of(caller.origin()));
 
-        assertThat(result).isEqualTo("m1");
+        assertThat(result.message()).isEqualTo("m1");
     }
 
     @Test
     void errorNamesTheNodeThatRefused() {
-        Operation<Api.Pause, String> refusal = (_, _) -> {
+        Operation<Api.Pause, Outcome> refusal = (_, _) -> {
             throw new OperationException("not now");
         };
 
@@ -100,14 +101,29 @@ final class OperationRouterTest {
     /** Without keepalives, the stream would time out. */
     @Test
     void sendsKeepaliveDuringSlowOperation() throws Exception {
-        String result = forward(Api.RESUME, Api.EMPTY, Caller.LOCAL, (_, _) -> {
+        Outcome result = forward(Api.RESUME, Api.EMPTY, Caller.LOCAL, (_, _) -> {
             try {
-                return flushed.await(1, TimeUnit.MINUTES) ? "done" : "no keepalive was sent";
+                return Outcome.of(flushed.await(1, TimeUnit.MINUTES) ? "done" : "no keepalive was sent");
             } catch (InterruptedException e) {
                 throw new OperationException("interrupted");
             }
         });
 
-        assertThat(result).isEqualTo("done");
+        assertThat(result.message()).isEqualTo("done");
+    }
+
+    @Test
+    void forwardsFactsOfResultAndOfRefusal() throws Exception {
+        Outcome outcome = Outcome.of("text", new Api.NotAdded(true));
+        Operation<Api.Pause, Outcome> refusal = (_, _) -> {
+            throw new OperationException(outcome);
+        };
+
+        assertThat(forward(Api.RESUME, Api.EMPTY, Caller.LOCAL, (_, _) -> outcome))
+                .isEqualTo(outcome);
+        assertThatThrownBy(() -> forward(Api.PAUSE, PAUSE, Caller.LOCAL, refusal))
+                .isInstanceOfSatisfying(
+                        OperationException.class,
+                        e -> assertThat(e.outcome().facts()).isEqualTo(outcome.facts()));
     }
 }

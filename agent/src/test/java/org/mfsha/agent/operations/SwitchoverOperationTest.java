@@ -173,6 +173,8 @@ final class SwitchoverOperationTest {
     }
 
     private String switchOverTo(String target, boolean force) throws OperationException, InterruptedException {
-        return switchover.run(new Api.Switchover(Optional.of(target), force, false), Caller.LOCAL);
+        return switchover
+                .run(new Api.Switchover(Optional.of(target), force, false), Caller.LOCAL)
+                .message();
     }
 }

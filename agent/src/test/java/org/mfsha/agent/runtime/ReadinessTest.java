@@ -48,6 +48,7 @@ import org.mfsha.node.status.Problem;
 import org.mfsha.node.status.ProblemId;
 import org.mfsha.node.status.Role;
 import org.mfsha.node.testing.Await;
+import org.mfsha.node.workers.Workers;
 
 /** Tests what the readiness checks of a standby report, and how they affect its takeover. */
 final class ReadinessTest {
@@ -179,7 +180,7 @@ final class ReadinessTest {
                         ProblemId.AGENT_OUTDATED.local("", ""),
                         ProblemId.DISK_FAILED.local("", ""),
                         ProblemId.MASTER_BUSY.local("", "")));
-        monitor.share();
+        Workers.startVirtual("share-problems", monitor::shareProblems);
 
         Await.until("the problem", () -> reported().contains(ProblemId.DISK_FAILED));
 
@@ -193,7 +194,7 @@ final class ReadinessTest {
     void reportsDegradationOfAnyRegisteredSource() {
         node.cluster.problems().register(() -> List.of(ProblemId.SLOW_DISK.local("", "")));
 
-        monitor.share();
+        Workers.startVirtual("share-problems", monitor::shareProblems);
 
         Await.asserted(
                 "the flag",
@@ -211,7 +212,7 @@ final class ReadinessTest {
             blocked.countDown();
             return released.join();
         });
-        monitor.share();
+        Workers.startVirtual("share-problems", monitor::shareProblems);
         assertThat(blocked.await(1, TimeUnit.MINUTES)).isTrue();
 
         try {
@@ -241,13 +242,7 @@ final class ReadinessTest {
         return new StatusCollector(
                 node.cluster.state(),
                 node.cluster.problems(),
-                new Witness(
-                        node.cluster.members().config(),
-                        node.cluster.view(),
-                        node.cluster.network(),
-                        node.cluster.stepDown(),
-                        node.cluster.evictions(),
-                        monitor),
+                new Witness(node.cluster.members().config(), node.cluster.view(), monitor),
                 new PauseTracker(Optional::empty));
     }
 
@@ -304,7 +299,8 @@ final class ReadinessTest {
         Files.delete(node.cluster.members().config().master().cfg());
         node.cluster.view().set(Views.following("m1"));
         try (var _ = new ServerSocket(ClientConnection.QUERY_PORT)) {
-            monitor.start(Optional.of(sync));
+            Workers.startVirtual("leader-probe", monitor::probeLeader);
+            Workers.startVirtual("config-check", () -> monitor.checkConfig(sync));
 
             Await.asserted("the failed checks", REPORT_TIMEOUT, () -> {
                 receiveHeartbeat(Role.LEADER, 0);

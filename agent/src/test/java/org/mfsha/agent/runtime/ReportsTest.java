@@ -18,6 +18,7 @@ import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.monitoring.readiness.ReadinessMonitor;
+import org.mfsha.agent.network.requests.RequestHandlers;
 import org.mfsha.agent.operations.settings.SettingsSync;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
@@ -34,6 +35,7 @@ import org.mfsha.node.status.Status;
 import org.mfsha.node.status.TakeoverRecord;
 import org.mfsha.node.status.TakeoverRecords;
 import org.mfsha.node.testing.Await;
+import org.mfsha.node.workers.Workers;
 
 /** Tests what a witness learns from a leader, over real datagrams and streams. */
 final class ReportsTest {
@@ -52,7 +54,7 @@ final class ReportsTest {
     private final class Member implements AutoCloseable {
         final Cluster cluster;
         final ReadinessMonitor readiness;
-        final LocalNode node;
+        final RequestService requests;
         final HeartbeatSender sender;
         final StatusCollector status;
 
@@ -69,21 +71,21 @@ final class ReportsTest {
                     cluster.problems(),
                     new SettingsSync(cluster.members(), cluster.health(), cluster.network(), _ -> {}),
                     () -> voteWriteTime);
-            node = new Witness(
-                    config, cluster.view(), cluster.network(), cluster.stepDown(), cluster.evictions(), readiness);
+            var node = new Witness(config, cluster.view(), readiness);
+            requests = new RequestService(cluster.network(), new RequestHandlers());
             sender = new HeartbeatSender(cluster.state(), cluster.network(), node, pauses, new VoterTable());
             status = new StatusCollector(cluster.state(), cluster.problems(), node, pauses);
-            readiness.share();
+            Workers.startVirtual("share-problems", readiness::shareProblems);
         }
 
-        void listen() throws IOException, InterruptedException {
-            node.start((_, _) -> {});
+        void listen() {
+            requests.start();
         }
 
         @Override
         public void close() throws IOException {
             readiness.close();
-            node.close();
+            requests.close();
             cluster.network().close();
         }
     }

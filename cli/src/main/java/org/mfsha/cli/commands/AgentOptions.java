@@ -5,6 +5,8 @@ import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import org.mfsha.cli.setup.NodeLeave;
 import org.mfsha.linux.net.SocketOwners;
@@ -15,7 +17,10 @@ import org.mfsha.node.control.Caller;
 import org.mfsha.node.control.ControlClient;
 import org.mfsha.node.control.ControlException;
 import org.mfsha.node.control.ExitStatus;
+import org.mfsha.node.control.OperationException;
 import org.mfsha.node.control.OperationType;
+import org.mfsha.node.control.Outcome;
+import org.mfsha.node.status.RecordJson;
 import org.mfsha.node.status.RiskRule;
 import org.mfsha.node.status.Status;
 import picocli.CommandLine.Option;
@@ -102,12 +107,32 @@ final class AgentOptions {
 
     /** Runs a long operation on the agent and prints each progress message, followed by the result. */
     <Q extends Record> void executeWithProgress(
-            PrintWriter out, OperationType<Q, String> type, Q request, Duration timeout) throws CommandException {
+            PrintWriter out, OperationType<Q, Outcome> type, Q request, Duration timeout) throws CommandException {
         Caller caller = Caller.withProgress(step -> {
             out.println(step + " ...");
             out.flush();
         });
-        out.println(request(type, request, caller, timeout));
+        out.println(request(type, request, caller, timeout).message());
         out.flush();
+    }
+
+    /** Runs an operation, and prints its outcome as JSON. A refusal is printed too, before it is thrown. */
+    <Q extends Record> void executeAsJson(PrintWriter out, OperationType<Q, Outcome> type, Q request, Duration timeout)
+            throws CommandException {
+        try {
+            printJson(out, request(type, request, timeout));
+        } catch (CommandException e) {
+            if (e.getCause() instanceof ControlException failure
+                    && failure.getCause() instanceof OperationException refusal) {
+                printJson(out, refusal.outcome());
+            }
+            throw e;
+        }
+    }
+
+    private static void printJson(PrintWriter out, Outcome outcome) {
+        Map<String, Object> members = new LinkedHashMap<>(outcome.facts());
+        members.put("message", outcome.message());
+        out.println(RecordJson.pretty(members));
     }
 }

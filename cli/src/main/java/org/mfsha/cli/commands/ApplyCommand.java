@@ -42,12 +42,14 @@ final class ApplyCommand extends AgentCommand {
     @Override
     public Integer call() throws CommandException {
         Optional<Boolean> allowed = Optional.of(outage.isAllowed());
-        out().println(agent.request(Api.APPLY, new Api.Apply(true, allowed, Optional.of(force)), TIMEOUT));
+        out().println(agent.request(Api.APPLY, new Api.Apply(true, allowed, Optional.of(force)), TIMEOUT)
+                .message());
         outage.check(agent.risks().risksOfApplying());
         out().println(
                         dryRun
                                 ? "Nothing was changed"
-                                : agent.request(Api.APPLY, new Api.Apply(false, allowed, Optional.of(force)), TIMEOUT));
+                                : agent.request(Api.APPLY, new Api.Apply(false, allowed, Optional.of(force)), TIMEOUT)
+                                        .message());
         return ExitStatus.OK;
     }
 }

@@ -59,7 +59,8 @@ final class HistoryCommand extends AgentCommand {
             throw usageError("--acknowledge cannot be combined with --json, --verbose or --lost");
         }
         if (acknowledge) {
-            out.println(agent.request(Api.ACKNOWLEDGE_LOSSES, Api.EMPTY, TIMEOUT));
+            out.println(
+                    agent.request(Api.ACKNOWLEDGE_LOSSES, Api.EMPTY, TIMEOUT).message());
         } else if (lostEpoch.isPresent()) {
             printLost(lostEpoch.get(), out);
         } else {

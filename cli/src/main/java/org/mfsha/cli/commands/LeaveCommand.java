@@ -191,7 +191,7 @@ final class LeaveCommand extends AgentCommand {
 
     private String setDissolved(NodeStatus node, boolean dissolved) throws CommandException {
         var request = Api.SetMaintenance.ofDissolution(node.name(), dissolved, CurrentUser.name());
-        return agent.request(Api.MAINTENANCE, request, TIMEOUT);
+        return agent.request(Api.MAINTENANCE, request, TIMEOUT).message();
     }
 
     private void confirm(NodeLeave leave, String consequence) throws CommandException {

@@ -42,12 +42,22 @@ final class MemberCommand {
                 description = "add the node as a remote standby, which only replicates, instead of as a candidate")
         private boolean remote;
 
+        @Option(
+                names = "--json",
+                description = "print the result or the refusal as JSON, with `message`; `awaitsHeartbeat` is "
+                        + "true if the leader has not heard from the new agent yet")
+        private boolean json;
+
         @Override
         public Integer call() throws CommandException {
             Node added = MemberOptions.parseNode(spec, node, witness, remote);
             var request =
                     new Api.AddMember(added.name(), added.addresses().toString(), added.kind(), memberOptions.dryRun());
-            agent.executeWithProgress(out(), Api.MEMBER_ADD, request, MemberOptions.TIMEOUT);
+            if (json) {
+                agent.executeAsJson(out(), Api.MEMBER_ADD, request, MemberOptions.TIMEOUT);
+            } else {
+                agent.executeWithProgress(out(), Api.MEMBER_ADD, request, MemberOptions.TIMEOUT);
+            }
             return ExitStatus.OK;
         }
     }

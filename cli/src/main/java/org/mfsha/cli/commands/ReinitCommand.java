@@ -21,10 +21,10 @@ final class ReinitCommand extends AgentCommand {
     @Override
     public Integer call() throws CommandException, InterruptedException {
         dataLoss.confirm(
-                agent.request(Api.REINIT, new Api.Reinit(true), TIMEOUT),
+                agent.request(Api.REINIT, new Api.Reinit(true), TIMEOUT).message(),
                 agent.request(Api.STATUS, Api.EMPTY, TIMEOUT).node());
         var polling = new Polling(out(), REBUILD_TIMEOUT);
-        String step = agent.request(Api.REINIT, new Api.Reinit(false), TIMEOUT);
+        String step = agent.request(Api.REINIT, new Api.Reinit(false), TIMEOUT).message();
         while (!step.isEmpty()) {
             polling.pause(step + " ...");
             step = agent.request(Api.REINIT_STATE, Api.EMPTY, TIMEOUT);

@@ -3,6 +3,7 @@ package org.mfsha.cli.commands;
 import java.time.Duration;
 import org.mfsha.node.control.ExitStatus;
 import org.mfsha.node.control.OperationType;
+import org.mfsha.node.control.Outcome;
 
 /**
  * Base class for commands that run one agent operation and print its result.
@@ -10,11 +11,11 @@ import org.mfsha.node.control.OperationType;
  * @param <Q> the type of the request
  */
 abstract class SimpleCommand<Q extends Record> extends AgentCommand {
-    private final OperationType<Q, String> type;
+    private final OperationType<Q, Outcome> type;
     private final Duration timeout;
 
     /** @param timeout the maximum time to wait for the agent's reply */
-    SimpleCommand(OperationType<Q, String> type, Duration timeout) {
+    SimpleCommand(OperationType<Q, Outcome> type, Duration timeout) {
         this.type = type;
         this.timeout = timeout;
     }
@@ -24,7 +25,7 @@ abstract class SimpleCommand<Q extends Record> extends AgentCommand {
 
     @Override
     public final Integer call() throws CommandException {
-        out().println(agent.request(type, request(), timeout));
+        out().println(agent.request(type, request(), timeout).message());
         return ExitStatus.OK;
     }
 }

@@ -41,7 +41,7 @@ final class SkipEntryCommand extends AgentCommand {
 
     @Override
     public Integer call() throws CommandException {
-        print(agent.request(Api.SKIP_ENTRY, new Api.SkipEntry(version), TIMEOUT));
+        print(agent.request(Api.SKIP_ENTRY, new Api.SkipEntry(version), TIMEOUT).message());
         if (all) {
             print("Skipped " + (1 + skipLaterEntries()) + " in total.");
         }

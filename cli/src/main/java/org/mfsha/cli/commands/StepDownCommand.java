@@ -68,7 +68,8 @@ final class StepDownCommand extends AgentCommand {
         if (clearance.needsSwitchover()) {
             agent.requireLoginAtOwnAddress();
             var request = new Api.Switchover(Optional.empty(), /* force= */ false, /* dryRun= */ false);
-            out().println(agent.request(Api.SWITCHOVER, request, SWITCHOVER_TIMEOUT));
+            out().println(agent.request(Api.SWITCHOVER, request, SWITCHOVER_TIMEOUT)
+                    .message());
             clearance = awaitClearance(polling); // The new leader has to grant the permit again.
         }
         if (clearance.needsSwitchover()) {

@@ -30,8 +30,10 @@ import org.mfsha.node.control.Operation;
 import org.mfsha.node.control.OperationException;
 import org.mfsha.node.control.OperationTable;
 import org.mfsha.node.control.OperationType;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.status.FailoverPreview;
 import org.mfsha.node.status.LostChangeList;
+import org.mfsha.node.status.RecordJson;
 import org.mfsha.node.status.Status;
 import org.mfsha.node.status.StatusExamples;
 import org.mfsha.node.status.TestJson;
@@ -214,7 +216,7 @@ final class CliTest {
 
     @Test
     void switchoverSendsTargetAndPrintsRefusal() throws Exception {
-        Operation<Api.Switchover, String> operation = (request, _) -> {
+        Operation<Api.Switchover, Outcome> operation = (request, _) -> {
             throw new OperationException(request.target().orElseThrow() + " is not a hot standby");
         };
         try (ControlServer _ = serve(Api.SWITCHOVER, operation)) {
@@ -225,9 +227,9 @@ final class CliTest {
 
     @Test
     void switchoverPrintsProgressAndDryRunPrintsClientImpact() throws Exception {
-        Operation<Api.Switchover, String> operation = (request, caller) -> {
+        Operation<Api.Switchover, Outcome> operation = (request, caller) -> {
             caller.progress("switching over");
-            return request.dryRun() ? "m1 would switch over" : "m2 is the leader";
+            return Outcome.of(request.dryRun() ? "m1 would switch over" : "m2 is the leader");
         };
         try (ControlServer _ = serve(Api.SWITCHOVER, operation)) {
             assertThat(run("switchover", "-c", config.toString())).isZero();
@@ -241,9 +243,9 @@ final class CliTest {
     @Test
     void pauseSendsDurationReasonAndUser() throws Exception {
         List<Api.Pause> requests = new ArrayList<>();
-        Operation<Api.Pause, String> operation = (request, _) -> {
+        Operation<Api.Pause, Outcome> operation = (request, _) -> {
             requests.add(request);
-            return "paused";
+            return Outcome.of("paused");
         };
         try (ControlServer _ = serve(Api.PAUSE, operation)) {
             assertThat(run("pause", "-c", config.toString())).isZero();
@@ -266,9 +268,9 @@ final class CliTest {
     @Test
     void maintenanceSendsNodeStateAndReason() throws Exception {
         List<Api.SetMaintenance> requests = new ArrayList<>();
-        Operation<Api.SetMaintenance, String> operation = (request, _) -> {
+        Operation<Api.SetMaintenance, Outcome> operation = (request, _) -> {
             requests.add(request);
-            return "done";
+            return Outcome.of("done");
         };
         try (ControlServer _ = serve(new OperationTable()
                 .add(Api.MAINTENANCE, operation)
@@ -285,8 +287,8 @@ final class CliTest {
     void failoverPrintsDataLossAndAcceptsExactlyThatLoss() throws Exception {
         String loss = "the changes of epoch 4 are on node m1, which cannot be reached";
         var preview = new FailoverPreview("m2", loss, Optional.of(Instant.parse("2026-01-01T00:00:00Z")), List.of());
-        Operation<Api.Failover, String> failover =
-                (request, _) -> request.acceptedLoss().equals(loss) ? "m2 is the leader in epoch 5" : "wrong loss";
+        Operation<Api.Failover, Outcome> failover = (request, _) ->
+                Outcome.of(request.acceptedLoss().equals(loss) ? "m2 is the leader in epoch 5" : "wrong loss");
         var operations = new OperationTable()
                 .add(Api.FAILOVER_PREVIEW, (_, _) -> preview)
                 .add(Api.FAILOVER, failover);
@@ -313,7 +315,7 @@ final class CliTest {
 
     @Test
     void resumePrintsRefusal() throws Exception {
-        Operation<Api.Empty, String> operation = (_, _) -> {
+        Operation<Api.Empty, Outcome> operation = (_, _) -> {
             throw new OperationException("m1 did not respond");
         };
         try (ControlServer _ = serve(Api.RESUME, operation)) {
@@ -445,5 +447,26 @@ final class CliTest {
                         version, time, "UNLINK", Optional.empty(), Optional.empty(), "removed \"/a\""))
                 .toList();
         return new LostChangeList(4, "m2", Optional.of("m1"), 3, changes);
+    }
+
+    @Test
+    void reloadPrintsFactsOfRefusalAsJson() throws Exception {
+        Operation<Api.Empty, Outcome> refusal = (_, _) -> {
+            throw new OperationException(Outcome.of("not now", new Api.Reloaded(false, List.of("HTTP_PORT"), false)));
+        };
+        try (ControlServer _ = serve(Api.RELOAD, refusal)) {
+            assertThat(run("reload", "--json", "-c", config.toString())).isEqualTo(ExitStatus.FAILED);
+        }
+
+        assertThat(RecordJson.parse(Object.class, out.toString()))
+                .isEqualTo(Map.of(
+                        "message",
+                        "not now",
+                        "changed",
+                        false,
+                        "restartRequired",
+                        List.of("HTTP_PORT"),
+                        "portsChanged",
+                        false));
     }
 }

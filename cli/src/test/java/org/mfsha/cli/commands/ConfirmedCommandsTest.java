@@ -27,6 +27,7 @@ import org.mfsha.node.control.ControlServer;
 import org.mfsha.node.control.ExitStatus;
 import org.mfsha.node.control.OperationException;
 import org.mfsha.node.control.OperationTable;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.key.KeyFile;
 import org.mfsha.node.status.RecordJson;
 import org.mfsha.node.status.RiskExamples;
@@ -152,7 +153,7 @@ final class ConfirmedCommandsTest {
 
     @Test
     void maintenanceModeOfNodeThatHasToTakeOverNeedsTheOption() throws Exception {
-        operations.add(Api.MAINTENANCE, (_, _) -> "done");
+        operations.add(Api.MAINTENANCE, (_, _) -> Outcome.of("done"));
         try (var _ = serveNodes(() -> "m1 unreachable, m2 standby hot, w1 witness")) {
             assertRefused("maintenance m2 on", "may have to take over");
             assertThat(output.toString()).doesNotContain("done");
@@ -210,7 +211,7 @@ final class ConfirmedCommandsTest {
         List<String> requests = new CopyOnWriteArrayList<>();
         operations.add(Api.MAINTENANCE, (request, _) -> {
             requests.add(request.node() + " " + request.enabled());
-            return "done";
+            return Outcome.of("done");
         });
 
         try (var _ = serveStatus(() -> RiskExamples.with(status, "nodes", nodes))) {
@@ -266,9 +267,9 @@ final class ConfirmedCommandsTest {
         }
     }
 
-    private String reply(boolean dryRun) {
+    private Outcome reply(boolean dryRun) {
         dryRuns.add(dryRun);
-        return dryRun ? "preview" : "done";
+        return Outcome.of(dryRun ? "preview" : "done");
     }
 
     @ParameterizedTest

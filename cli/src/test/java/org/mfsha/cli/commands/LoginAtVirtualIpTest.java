@@ -19,6 +19,7 @@ import org.mfsha.node.control.Api;
 import org.mfsha.node.control.ControlServer;
 import org.mfsha.node.control.ExitStatus;
 import org.mfsha.node.control.OperationTable;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.status.RiskExamples;
 
 /** Tests the commands that move the virtual IP. This process accepts a connection, as sshd does for a login. */
@@ -54,8 +55,8 @@ final class LoginAtVirtualIpTest {
                 "VIRTUAL_IP = 127.0.0.100/8, " + VIRTUAL_IP + "/8\nCONTROL_SOCKET = " + socket + "\n");
         var operations = new OperationTable()
                 .add(Api.STATUS, (_, _) -> RiskExamples.status("m1", NODES))
-                .add(Api.SWITCHOVER, (_, _) -> "executed")
-                .add(Api.MAINTENANCE, (_, _) -> "executed");
+                .add(Api.SWITCHOVER, (_, _) -> Outcome.of("executed"))
+                .add(Api.MAINTENANCE, (_, _) -> Outcome.of("executed"));
         var output = new StringWriter();
         try (var _ = new ControlServer(socket, operations, Duration.ofMinutes(1));
                 var sshd = new ServerSocket(0);

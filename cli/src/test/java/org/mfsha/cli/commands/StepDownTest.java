@@ -31,6 +31,7 @@ import org.mfsha.node.control.ExitStatus;
 import org.mfsha.node.control.Operation;
 import org.mfsha.node.control.OperationException;
 import org.mfsha.node.control.OperationTable;
+import org.mfsha.node.control.Outcome;
 import org.mfsha.node.status.PauseStatus;
 import org.mfsha.node.status.RiskExamples;
 import org.mfsha.node.status.Status;
@@ -153,9 +154,9 @@ final class StepDownTest {
     @Test
     void leaderSwitchesOverFirst() throws Exception {
         var current = new AtomicReference<>(status("m1 standby hot, m2 standby hot, w1 leader"));
-        Operation<Api.Switchover, String> switchover = (_, _) -> {
+        Operation<Api.Switchover, Outcome> switchover = (_, _) -> {
             current.set(status("m1 leader, m2 standby hot, w1 rebuilding"));
-            return "m1 is the leader in epoch 3";
+            return Outcome.of("m1 is the leader in epoch 3");
         };
 
         assertThat(stepDown(permitting(current::get).add(Api.SWITCHOVER, switchover)))
@@ -192,7 +193,7 @@ final class StepDownTest {
 
     @Test
     void allowedOutageSkipsNoOtherCheck() throws Exception {
-        Operation<Api.Switchover, String> switchover = (request, _) -> {
+        Operation<Api.Switchover, Outcome> switchover = (request, _) -> {
             throw new OperationException("m1 is degraded; force: " + request.force());
         };
         Status leading = status("m1 standby hot, m2 standby hot, w1 leader");

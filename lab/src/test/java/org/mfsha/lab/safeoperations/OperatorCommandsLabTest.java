@@ -159,7 +159,8 @@ class OperatorCommandsLabTest extends SharedClusterTests {
         cluster.set(leader, "VERIFY_HOURS", "often");
         assertRefused(cluster.mfsha(leader, "reload"), "VERIFY_HOURS = often");
         cluster.set(leader, "VERIFY_HOURS", "12");
-        assertRefused(cluster.mfsha(leader, "reload"), "nothing was changed", "[restart-required:LEASE_MILLIS]");
+        assertRefused(cluster.mfsha(leader, "reload"), "nothing was changed", "LEASE_MILLIS has changed");
+        assertRefused(cluster.mfsha(leader, "reload", "--json"), "\"restartRequired\" : [ \"LEASE_MILLIS\"");
         cluster.set(leader, "LEASE_MILLIS", "500");
         assertSucceeded(cluster.mfsha(leader, "reload"), "HOOK_TIMEOUT_SECONDS = 7", "VERIFY_HOURS = 12");
 

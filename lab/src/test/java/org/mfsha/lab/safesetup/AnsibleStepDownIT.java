@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.lab.system.Commands;
 
 /** Runs the role's restart of an agent on this host, with a script in place of mfsha. Needs Ansible. */
@@ -29,15 +30,34 @@ final class AnsibleStepDownIT {
         "\"yes\", step-down --agent-only --allow-outage"
     })
     void allowsAnOutageOnlyOnRequest(String allowOutage, String expected) throws Exception {
+        String facts = "{\"changed\": false, \"restartRequired\": [\"HTTP_PORT\"], \"portsChanged\": false}";
+
+        assertThat(callsAfterRefusedReload(facts, allowOutage)).isEqualTo(expected + "\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{\"restartRequired\": [\"HTTP_PORT\", \"DATA_PATH\"], \"portsChanged\": false}",
+                "{\"restartRequired\": [\"HTTP_PORT\"], \"portsChanged\": true}",
+                "{\"restartRequired\": [], \"portsChanged\": false}",
+                "{\"message\": \"a refusal without facts\"}",
+                ""
+            })
+    void restartsNoAgentUnlessThatIsKnownToApplyTheChange(String facts) throws Exception {
+        assertThat(callsAfterRefusedReload(facts, "false")).isEqualTo("reload\n");
+    }
+
+    private String callsAfterRefusedReload(String json, String allowOutage) throws Exception {
         Path calls = directory.resolve("calls");
-        // The step-down fails, so that the role does not go on to restart a service of this host.
+        // Every other call fails, so that the role does not go on to restart a service of this host.
         Path program = Files.writeString(directory.resolve("mfsha"), """
                 #!/bin/sh
                 case "$*" in
-                    reload) echo '[restart-required:HTTP_PORT]' >&2; exit 1 ;;
+                    'reload --json') echo '%s'; exit 1 ;;
                     *) echo "$*" >>'%s'; exit 1 ;;
                 esac
-                """.formatted(calls));
+                """.formatted(json, calls));
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
         Path playbook = Files.writeString(directory.resolve("playbook.yml"), """
                 - hosts: localhost
@@ -56,6 +76,7 @@ final class AnsibleStepDownIT {
                 "--start-at-task=Reload the settings",
                 playbook.toString()));
 
-        assertThat(calls).as(result.output()).hasContent(expected);
+        assertThat(calls).as(result.output()).exists();
+        return Files.readString(calls);
     }
 }

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Thrown when a configuration is invalid. The message has one line per problem. */
-public final class ConfigException extends Exception {
+public sealed class ConfigException extends Exception permits NotReloadableException {
     @Serial
     private static final long serialVersionUID = 1L;
 

@@ -89,24 +89,27 @@ public final class ConfigReader {
         String text = readText(file);
         Config reloaded = read(file, text);
         Settings settings = new Settings(file, ConfigParser.parse(file, text, new ArrayList<>()), new ArrayList<>());
-        List<ConfigProblem> problems = new ArrayList<>(Key.ALL.stream()
+        List<Key<?>> fixed = Key.ALL.stream()
                 .filter(key -> !key.isReloadable() && differs(key, running, reloaded))
+                .toList();
+        List<ConfigProblem> problems = new ArrayList<>(fixed.stream()
                 .map(key -> settings.problem(
                         key,
                         key + " has changed, but it cannot be changed while the agent is running",
-                        "restart the agent on this node, or revert the change" + ResultId.RESTART_REQUIRED.tag(key)))
+                        "restart the agent on this node, or revert the change"))
                 .toList());
         MasterPorts ports = running.master().ports();
-        if (!reloaded.master().ports().equals(ports)) {
+        boolean portsChanged = !reloaded.master().ports().equals(ports);
+        if (portsChanged) {
             problems.add(settings.problem(
                     Key.MASTER_CFG,
                     "the ports in " + reloaded.master().cfg()
                             + " have changed, but they cannot be changed while the agent is running",
-                    "revert the change (" + ports + "), or see " + Guide.FIREWALL.reference()
-                            + ResultId.PORTS_CHANGED.tag()));
+                    "revert the change (" + ports + "), or see " + Guide.FIREWALL.reference()));
         }
         if (!problems.isEmpty()) {
-            throw new ConfigException(problems);
+            throw new NotReloadableException(
+                    problems, fixed.stream().map(Key::toString).toList(), portsChanged);
         }
         return reloaded;
     }

@@ -1,6 +1,7 @@
 package org.mfsha.node.control;
 
 import static org.mfsha.node.control.OperationType.ofList;
+import static org.mfsha.node.control.OperationType.ofOutcome;
 import static org.mfsha.node.control.OperationType.ofRecord;
 import static org.mfsha.node.control.OperationType.ofText;
 
@@ -37,22 +38,25 @@ public final class Api {
             ofList("verifications", Empty.class, Verification.class);
     public static final OperationType<LostChanges, LostChangeList> LOST =
             ofRecord("lost", LostChanges.class, LostChangeList.class);
-    public static final OperationType<Empty, String> ACKNOWLEDGE_LOSSES = ofText("acknowledge-losses", Empty.class);
-    public static final OperationType<Adopt, String> ADOPT = ofText("adopt", Adopt.class);
+    public static final OperationType<Empty, Outcome> ACKNOWLEDGE_LOSSES = ofOutcome("acknowledge-losses", Empty.class);
+    public static final OperationType<Adopt, Outcome> ADOPT = ofOutcome("adopt", Adopt.class);
     public static final OperationType<Empty, FailoverPreview> FAILOVER_PREVIEW =
             ofRecord("failover-preview", Empty.class, FailoverPreview.class);
-    public static final OperationType<Failover, String> FAILOVER = ofText("failover", Failover.class);
+    public static final OperationType<Failover, Outcome> FAILOVER = ofOutcome("failover", Failover.class);
     public static final OperationType<Empty, NewClusterPreview> NEW_CLUSTER_PREVIEW =
             ofRecord("new-cluster-preview", Empty.class, NewClusterPreview.class);
-    public static final OperationType<NewCluster, String> NEW_CLUSTER = ofText("new-cluster", NewCluster.class);
-    public static final OperationType<Empty, String> RELOAD = ofText("reload", Empty.class);
-    public static final OperationType<Empty, String> FINISH_KEY_ROTATION = ofText("finish-key-rotation", Empty.class);
-    public static final OperationType<Apply, String> APPLY = ofText("apply", Apply.class);
-    public static final OperationType<SkipEntry, String> SKIP_ENTRY = ofText("skip-entry", SkipEntry.class);
+    public static final OperationType<NewCluster, Outcome> NEW_CLUSTER = ofOutcome("new-cluster", NewCluster.class);
+    public static final OperationType<Empty, Outcome> RELOAD = ofOutcome("reload", Empty.class);
+    public static final OperationType<Empty, Outcome> FINISH_KEY_ROTATION =
+            ofOutcome("finish-key-rotation", Empty.class);
+    public static final OperationType<Apply, Outcome> APPLY = ofOutcome("apply", Apply.class);
+    public static final OperationType<SkipEntry, Outcome> SKIP_ENTRY = ofOutcome("skip-entry", SkipEntry.class);
     public static final OperationType<Empty, SkipState> SKIP_NEXT_ENTRY =
             ofRecord("skip-next-entry", Empty.class, SkipState.class);
-    public static final OperationType<Reinit, String> REINIT = ofText("reinit", Reinit.class);
+    public static final OperationType<Reinit, Outcome> REINIT = ofOutcome("reinit", Reinit.class);
+    /** Returns the current step for the operator; empty once the new replica is in use. */
     public static final OperationType<Empty, String> REINIT_STATE = ofText("reinit-state", Empty.class);
+
     public static final OperationType<Empty, RollbackPreview> ROLLBACK_PREVIEW =
             ofRecord("rollback-preview", Empty.class, RollbackPreview.class);
     public static final OperationType<Rollback, RollbackState> ROLLBACK =
@@ -70,13 +74,16 @@ public final class Api {
 
     // Routed to the node that executes them.
 
-    public static final OperationType<Switchover, String> SWITCHOVER = ofText("switchover", Switchover.class);
-    public static final OperationType<Pause, String> PAUSE = ofText("pause", Pause.class);
-    public static final OperationType<Empty, String> RESUME = ofText("resume", Empty.class);
-    public static final OperationType<SetMaintenance, String> MAINTENANCE = ofText("maintenance", SetMaintenance.class);
-    public static final OperationType<AddMember, String> MEMBER_ADD = ofText("member-add", AddMember.class);
-    public static final OperationType<RemoveMember, String> MEMBER_REMOVE = ofText("member-remove", RemoveMember.class);
-    public static final OperationType<PreferMember, String> MEMBER_PREFER = ofText("member-prefer", PreferMember.class);
+    public static final OperationType<Switchover, Outcome> SWITCHOVER = ofOutcome("switchover", Switchover.class);
+    public static final OperationType<Pause, Outcome> PAUSE = ofOutcome("pause", Pause.class);
+    public static final OperationType<Empty, Outcome> RESUME = ofOutcome("resume", Empty.class);
+    public static final OperationType<SetMaintenance, Outcome> MAINTENANCE =
+            ofOutcome("maintenance", SetMaintenance.class);
+    public static final OperationType<AddMember, Outcome> MEMBER_ADD = ofOutcome("member-add", AddMember.class);
+    public static final OperationType<RemoveMember, Outcome> MEMBER_REMOVE =
+            ofOutcome("member-remove", RemoveMember.class);
+    public static final OperationType<PreferMember, Outcome> MEMBER_PREFER =
+            ofOutcome("member-prefer", PreferMember.class);
     public static final OperationType<Restart, PermitDecision> RESTART_PERMIT =
             ofRecord("restart-permit", Restart.class, PermitDecision.class);
     public static final OperationType<CrashMaster, PermitDecision> CRASH_MASTER =
@@ -142,6 +149,22 @@ public final class Api {
      */
     public record Apply(boolean dryRun, Optional<Boolean> allowOutage, Optional<Boolean> force) {}
 
+    /**
+     * The facts in the {@link Outcome} of a reload, also if it is refused.
+     *
+     * @param changed whether a setting has got a new value
+     * @param restartRequired the keys that were edited, but need a restart of the agent
+     * @param portsChanged whether mfsmaster's ports were edited, which a restart of one agent cannot apply
+     */
+    public record Reloaded(boolean changed, List<String> restartRequired, boolean portsChanged) {}
+
+    /**
+     * The facts in the refusal of an {@link AddMember}.
+     *
+     * @param awaitsHeartbeat whether the leader has not heard from the new agent yet, so that a repetition can succeed
+     */
+    public record NotAdded(boolean awaitsHeartbeat) {}
+
     /** Requests that the standby skip the changelog entry with this version. */
     public record SkipEntry(long version) {}
 
@@ -204,10 +227,6 @@ public final class Api {
      * @param isDissolution whether the request is to dissolve the cluster instead, or to cancel that
      */
     public record SetMaintenance(String node, boolean enabled, String user, String reason, boolean isDissolution) {
-        /**
-         * The reply of an agent that has recorded the dissolution.
-         */
-        public static final String DISSOLVED = "dissolved";
 
         /** Creates a request that concerns only the maintenance mode, regardless of its reason. */
         public SetMaintenance(String node, boolean enabled, String user, String reason) {

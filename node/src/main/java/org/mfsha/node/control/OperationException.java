@@ -7,7 +7,20 @@ public final class OperationException extends Exception {
     @Serial
     private static final long serialVersionUID = 1L;
 
+    private final transient Outcome outcome;
+
     public OperationException(String message) {
-        super(message);
+        this(Outcome.of(message));
+    }
+
+    /** Creates a refusal with facts for a program. */
+    public OperationException(Outcome outcome) {
+        super(outcome.message());
+        this.outcome = outcome;
+    }
+
+    /** Returns the message with its facts. */
+    public Outcome outcome() {
+        return outcome;
     }
 }

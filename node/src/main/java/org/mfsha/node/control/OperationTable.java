@@ -3,16 +3,17 @@ package org.mfsha.node.control;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import org.mfsha.node.status.RecordJson;
-import org.mfsha.node.workers.Failures;
 
 /** Maps operation names to their implementations, and executes requests from any transport. Thread-safe. */
 public final class OperationTable {
     private static final Logger LOG = System.getLogger(OperationTable.class.getName());
 
     private final Map<String, Entry<?, ?>> entries = new ConcurrentSkipListMap<>();
+    private volatile Optional<String> refusal = Optional.empty();
 
     private record Entry<Q extends Record, R>(OperationType<Q, R> type, Operation<? super Q, R> operation) {
         /** Parses the arguments, and returns a task that executes the operation with them. */
@@ -38,6 +39,11 @@ public final class OperationTable {
         return this;
     }
 
+    /** Sets the error message for all operations that are not registered. */
+    public void refuseOthers(String reason) {
+        refusal = Optional.of(reason);
+    }
+
     /**
      * Executes the request on the given line. An invalid request and a failed operation result in an error reply.
      *
@@ -53,8 +59,8 @@ public final class OperationTable {
             name = header.operation();
             Entry<?, ?> entry = entries.get(name);
             if (entry == null) {
-                return Wire.failure(
-                        "unknown operation " + name + "; this agent supports " + String.join(", ", entries.keySet()));
+                return Wire.failure(refusal.orElse(
+                        "unknown operation " + name + "; this agent supports " + String.join(", ", entries.keySet())));
             }
             Caller caller = header.progress().orElse(false)
                     ? Caller.withProgress(message -> progress.accept(Wire.progress(message)))
@@ -70,7 +76,7 @@ public final class OperationTable {
         try {
             return Wire.success(task.run());
         } catch (OperationException e) {
-            return Wire.failure(Failures.message(e));
+            return Wire.failure(e.outcome());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Wire.failure("the operation was interrupted: check `mfsha status`");

@@ -1,6 +1,7 @@
 package org.mfsha.node.control;
 
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import org.mfsha.node.status.RecordJson;
 
@@ -11,23 +12,31 @@ import org.mfsha.node.status.RecordJson;
  * @param <R> the type of the result
  * @param name the name of the operation on the wire
  * @param requestType the record whose components are the arguments
- * @param resultReader converts parsed JSON to the result; throws {@link IllegalArgumentException} if it is invalid
+ * @param resultReader converts the members of a reply to the result; throws {@link IllegalArgumentException} if it is
+ *     invalid
  */
-public record OperationType<Q extends Record, R>(String name, Class<Q> requestType, Function<Object, R> resultReader) {
-    /** Describes an operation whose result is a message for the operator. */
+public record OperationType<Q extends Record, R>(
+        String name, Class<Q> requestType, Function<Map<?, ?>, R> resultReader) {
+    /** Describes an operation whose result is an {@link Outcome}. */
+    static <Q extends Record> OperationType<Q, Outcome> ofOutcome(String name, Class<Q> requestType) {
+        return new OperationType<>(name, requestType, reply -> Wire.outcome(reply, Wire.RESULT));
+    }
+
+    /** Describes an operation whose result is only ever printed. */
     static <Q extends Record> OperationType<Q, String> ofText(String name, Class<Q> requestType) {
-        return new OperationType<>(name, requestType, json -> RecordJson.read(String.class, json));
+        return new OperationType<>(name, requestType, reply -> RecordJson.read(String.class, reply.get(Wire.RESULT)));
     }
 
     /** Describes an operation whose result is a record. */
     static <Q extends Record, R extends Record> OperationType<Q, R> ofRecord(
             String name, Class<Q> requestType, Class<R> resultType) {
-        return new OperationType<>(name, requestType, json -> RecordJson.read(resultType, json));
+        return new OperationType<>(name, requestType, reply -> RecordJson.read(resultType, reply.get(Wire.RESULT)));
     }
 
     /** Describes an operation whose result is a list of records. */
     static <Q extends Record, E extends Record> OperationType<Q, List<E>> ofList(
             String name, Class<Q> requestType, Class<E> elementType) {
-        return new OperationType<>(name, requestType, json -> RecordJson.readList(elementType, json));
+        return new OperationType<>(
+                name, requestType, reply -> RecordJson.readList(elementType, reply.get(Wire.RESULT)));
     }
 }

@@ -15,7 +15,8 @@ import org.mfsha.node.status.RecordJson;
 public final class Wire {
     private static final int MAX_REPLY_BYTES = 16 * 1024 * 1024;
     private static final String OK = "ok";
-    private static final String RESULT = "result";
+    static final String RESULT = "result";
+    private static final String FACTS = "facts";
     private static final String ERROR = "error";
     private static final String PROGRESS = "progress";
 
@@ -62,12 +63,21 @@ public final class Wire {
                 reply = parse(lines.next());
             }
             if (!Boolean.TRUE.equals(reply.get(OK))) {
-                throw new OperationException(RecordJson.read(String.class, reply.get(ERROR)));
+                throw new OperationException(outcome(reply, ERROR));
             }
-            return type.resultReader().apply(reply.get(RESULT));
+            return type.resultReader().apply(reply);
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    /** Returns the outcome in a reply whose message is the member with the given name. */
+    static Outcome outcome(Map<?, ?> reply, String name) {
+        Map<String, Object> facts = new LinkedHashMap<>();
+        if (reply.get(FACTS) instanceof Map<?, ?> members) {
+            members.forEach((key, value) -> facts.put(String.valueOf(key), value));
+        }
+        return new Outcome(RecordJson.read(String.class, reply.get(name)), facts);
     }
 
     static String progress(String message) {
@@ -82,10 +92,21 @@ public final class Wire {
         return reply(false, ERROR, message);
     }
 
+    static String failure(Outcome refusal) {
+        return reply(false, ERROR, refusal);
+    }
+
     private static String reply(boolean ok, String name, Object value) {
         Map<String, Object> members = new LinkedHashMap<>(); // The hook client depends on the order.
         members.put(OK, ok);
-        members.put(name, value);
+        if (value instanceof Outcome(String message, Map<String, Object> facts)) {
+            members.put(name, message);
+            if (!facts.isEmpty()) {
+                members.put(FACTS, facts);
+            }
+        } else {
+            members.put(name, value);
+        }
         return line(members);
     }
 

@@ -12,6 +12,9 @@
  * reply      {"ok":true,"result":...} or {"ok":false,"error":"..."}
  * </pre>
  *
+ * <p>An {@code Outcome} is sent as its message in {@code result} or {@code error}, followed by the object {@code facts}
+ * if it has any.
+ *
  * <p>The arguments of a request are the components of its record. Progress lines are sent only if the request has
  * {@code "progress":true}. A forwarded request also has the member {@code origin}.
  *

@@ -23,9 +23,9 @@ import org.mfsha.node.status.Risk.Kind;
  * release, as it does during a package upgrade.
  *
  * @param external whether an external failover manager elects the leader, which needs no quorum
- * @param strict whether {@code SYNCHRONOUS} is {@code strict}
+ * @param configuredStrict whether this node's own {@code SYNCHRONOUS} is {@code strict}; see {@link #strict}
  */
-public record RiskRule(Status status, boolean external, boolean strict) {
+public record RiskRule(Status status, boolean external, boolean configuredStrict) {
     /** The roles in which a node's mfsmaster is serving, is about to serve, or may resume serving. */
     private static final Set<Role> ACTIVE_ROLES = Set.of(Role.LEADER, Role.SUSPENDED, Role.DOWN, Role.PREPARING);
 
@@ -96,7 +96,7 @@ public record RiskRule(Status status, boolean external, boolean strict) {
                 && synchronousStandbys().isEmpty()) {
             return Optional.of("no standby is in sync, so no node would take over from the leader");
         }
-        if (strict && layout.standbys().stream().filter(Member::stores).count() < 2) {
+        if (strict() && layout.standbys().stream().filter(Member::stores).count() < 2) {
             return Optional.of("the loss of a candidate blocks the clients, because SYNCHRONOUS is strict");
         }
         return status.recovery()
@@ -206,14 +206,14 @@ public record RiskRule(Status status, boolean external, boolean strict) {
     }
 
     /**
-     * Returns the outage that begins when the leader adopts this rule's value of {@code SYNCHRONOUS}. Empty if there is
+     * Returns the outage that begins when the leader adopts this node's value of {@code SYNCHRONOUS}. Empty if there is
      * none, or if clients are blocked already.
      */
     public List<Risk> risksOfApplying() {
         boolean serves = status.leader().isPresent() && !hasProblem(ProblemId.CLIENTS_BLOCKED);
         boolean canReplicate = layout().hasStandby(Member::stores)
                 && status.leader().filter(status::lacksReportOf).isEmpty();
-        if (!strict || !serves || canReplicate) {
+        if (!configuredStrict || !serves || canReplicate) {
             return List.of();
         }
         String message = status.leader()
@@ -236,7 +236,7 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         if (status.pause().isPresent()) {
             return Optional.of("no node takes over while failover is paused: run `mfsha resume` first");
         }
-        if (strict && status.nodes().stream().filter(RiskRule::isCandidate).count() < 3) {
+        if (strict() && status.nodes().stream().filter(RiskRule::isCandidate).count() < 3) {
             return Optional.of("the new leader would have no standby at first, and then "
                     + SynchronousStatus.withoutStandby(true) + ": set SYNCHRONOUS = on for the test");
         }
@@ -341,9 +341,9 @@ public record RiskRule(Status status, boolean external, boolean strict) {
             return Optional.empty();
         }
         return Optional.of(new Risk(
-                strict ? Kind.STRICT_COPY : Kind.SECOND_COPY,
+                strict() ? Kind.STRICT_COPY : Kind.SECOND_COPY,
                 before.hasStandby(Member::stores),
-                SynchronousStatus.withoutStandby(strict)));
+                SynchronousStatus.withoutStandby(strict())));
     }
 
     private Optional<Risk> failoverRisk(Layout before, Layout after) {
@@ -548,5 +548,15 @@ public record RiskRule(Status status, boolean external, boolean strict) {
             }
             return "";
         }
+    }
+
+    /**
+     * Returns whether clients wait without a synchronous standby. The leader's setting decides that. While it is
+     * unknown, this node's setting counts, because all nodes should have the same.
+     */
+    public boolean strict() {
+        return status.synchronous()
+                .map(sync -> sync.strict().orElse(configuredStrict))
+                .orElse(false);
     }
 }

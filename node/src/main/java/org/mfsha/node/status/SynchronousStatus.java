@@ -15,13 +15,15 @@ import java.util.Optional;
  * @param fallbacks how often the reporting node, as the leader, has continued without a synchronous standby since its
  *     agent started
  * @param unprotectedMillis for how long it has served without one, including after its takeovers
+ * @param strict whether the leader's {@code SYNCHRONOUS} is {@code strict}; empty if no leader has reported its setting
  */
 public record SynchronousStatus(
         List<String> standbys,
         Instant since,
         Optional<Long> waitMicros,
         Optional<Long> fallbacks,
-        Optional<Long> unprotectedMillis) {
+        Optional<Long> unprotectedMillis,
+        Optional<Boolean> strict) {
     public SynchronousStatus {
         standbys = List.copyOf(standbys);
     }

@@ -138,7 +138,10 @@ final class ConfigReaderTest {
                                 .containsExactlyInAnyOrder(4, 6, 7))
                 .hasMessageContaining(
                         "LEASE_MILLIS has changed, but it cannot be changed while the agent is running; restart")
-                .hasMessageContaining("[restart-required:LEASE_MILLIS]");
+                .isInstanceOfSatisfying(
+                        NotReloadableException.class,
+                        e -> assertThat(e.keys())
+                                .containsExactlyInAnyOrder("VIRTUAL_IP", "LEASE_MILLIS", "DETECTION_MILLIS"));
     }
 
     @Test
@@ -155,7 +158,9 @@ final class ConfigReaderTest {
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining(
                         "the ports in " + cfg + " have changed, but they cannot be changed while the agent is running")
-                .hasMessageContaining("[ports-changed]");
+                .isInstanceOfSatisfying(
+                        NotReloadableException.class,
+                        e -> assertThat(e.portsChanged()).isTrue());
 
         Files.writeString(cfg, "MATOCL_LISTEN_PORT = mfscl\n");
         assertThat(problems(text))

@@ -247,4 +247,13 @@ final class ControlTest {
             return Wire.readLine(Channels.newInputStream(channel), 100_000);
         }
     }
+
+    /** Every release reads {@code result} as the message, and ignores other members. */
+    @Test
+    void outcomeIsItsMessageFollowedByOptionalFacts() throws Exception {
+        assertThat(Wire.success(Outcome.of("done", new Api.NotAdded(true))))
+                .isEqualTo("{\"ok\":true,\"result\":\"done\",\"facts\":{\"awaitsHeartbeat\":true}}\n");
+        assertThat(Wire.readReply(Api.RELOAD, () -> "{\"ok\":true,\"result\":\"done\"}", Caller.LOCAL))
+                .isEqualTo(Outcome.of("done"));
+    }
 }

@@ -11,7 +11,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.node.config.Guide;
-import org.mfsha.node.config.ResultId;
 
 /** Checks that the documentation, the lab tests and the Ansible role agree with the IDs. */
 final class ProblemIdTest {
@@ -71,7 +70,6 @@ final class ProblemIdTest {
         String role = contentOf("packaging/ansible/roles/mfsha");
 
         assertUsesOnly(ProblemId.values(), "'([^']*)' (?:not )?in mfsha_problem_ids", role);
-        assertUsesOnly(ResultId.values(), "(?:'\\\\?|\\|\\\\)\\[([a-z-]+)[:\\\\\\]]", role);
     }
 
     private static void assertUsesOnly(Enum<?>[] ids, String usage, String text) {

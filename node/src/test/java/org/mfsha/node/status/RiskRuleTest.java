@@ -358,4 +358,21 @@ final class RiskRuleTest {
                 .map(Problem::remedy)
                 .containsExactly(remedy);
     }
+
+    @ParameterizedTest
+    @CsvSource({"true, false, STRICT_COPY", "false, true, SECOND_COPY"})
+    void settingOfLeaderCountsInsteadOfLocalOne(boolean leaderIsStrict, boolean configured, Risk.Kind expected) {
+        var synchronous = new SynchronousStatus(
+                List.of("m2"),
+                Instant.EPOCH,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(leaderIsStrict));
+        Status status = RiskExamples.with(status("m2", HEALTHY), "synchronous", RecordJson.toMap(synchronous));
+
+        assertThat(new RiskRule(status, false, configured).risksOf(new Disruption.Stop("m2")))
+                .map(Risk::kind)
+                .contains(expected);
+    }
 }

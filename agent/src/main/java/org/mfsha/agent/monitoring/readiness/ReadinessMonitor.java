@@ -33,7 +33,6 @@ import org.mfsha.node.storage.FinalPositionFile;
 import org.mfsha.node.storage.KnownChunkservers;
 import org.mfsha.node.storage.VersionFiles;
 import org.mfsha.node.workers.Failures;
-import org.mfsha.node.workers.Workers;
 
 /**
  * Runs this node's readiness checks and builds its health report.
@@ -101,28 +100,49 @@ public final class ReadinessMonitor implements AutoCloseable {
         return config().cluster().self().name();
     }
 
-    /** Starts the checks, each in its own thread because each can block. {@code sync} is empty on a witness. */
-    public void start(Optional<ConfigSync> sync) {
-        repeat("config-version", this::persistKnownVersion);
-        repeat("leader-probe", leaderProbe::check);
-        if (sync.isEmpty()) {
-            repeat("config-fetch", settings::catchUp);
-        }
-        sync.ifPresent(configSync -> {
-            repeat("config-fetch", configSync::catchUp);
-            repeat("config-check", configSync::checkHost);
-            repeat("chunkserver-probe", ChunkserverPathMonitor.INTERVAL, () -> {
-                chunkservers.configure(config().master().cfg());
-                chunkserverPaths.check(chunkservers);
-            });
+    /** Stores the highest version of the configuration that this node has heard of, until {@link #close}. */
+    public void persistConfigVersion() throws InterruptedException {
+        repeat(INTERVAL, this::persistKnownVersion);
+    }
+
+    /** Tests whether the leader replies at the virtual IP, until {@link #close}. */
+    public void probeLeader() throws InterruptedException {
+        repeat(INTERVAL, leaderProbe::check);
+    }
+
+    /** Fetches newer settings for a witness, until {@link #close}. */
+    public void fetchSettings() throws InterruptedException {
+        repeat(INTERVAL, settings::catchUp);
+    }
+
+    /** Fetches a newer configuration for a candidate, until {@link #close}. */
+    public void fetchConfig(ConfigSync sync) throws InterruptedException {
+        repeat(INTERVAL, sync::catchUp);
+    }
+
+    /** Compares a candidate's files with the configuration in effect, until {@link #close}. */
+    public void checkConfig(ConfigSync sync) throws InterruptedException {
+        repeat(INTERVAL, sync::checkHost);
+    }
+
+    /** Tests whether this host reaches the chunkservers, until {@link #close}. */
+    public void probeChunkservers() throws InterruptedException {
+        repeat(ChunkserverPathMonitor.INTERVAL, () -> {
+            chunkservers.configure(config().master().cfg());
+            chunkserverPaths.check(chunkservers);
         });
     }
 
-    /** Starts the tests of the clients' paths. Not called on a witness. */
+    /** Includes the findings of a candidate's monitor in the results. */
     public void watch(ClientPathMonitor monitor) {
         paths = Optional.of(monitor);
         registry.registerImmediate(monitor::degradations);
-        repeat("path-probe", () -> {
+    }
+
+    /** Runs the monitor that was passed to {@link #watch}, until {@link #close}. */
+    public void probeClientPaths() throws InterruptedException {
+        ClientPathMonitor monitor = paths.orElseThrow();
+        repeat(INTERVAL, () -> {
             try {
                 monitor.check();
                 pathFailure.clear();
@@ -134,9 +154,9 @@ public final class ReadinessMonitor implements AutoCloseable {
     }
 
     /** Starts to sample the problems that this node passes to the others; see {@link ProblemRegistry#listShared}. */
-    public void share() {
+    public void shareProblems() throws InterruptedException {
         shared = new ProblemSample(List.of(), BootClock.nanos());
-        repeat("share-problems", INTERVAL.multipliedBy(4), () -> {
+        repeat(INTERVAL.multipliedBy(4), () -> {
             List<Problem> found = registry.listShared();
             shared = new ProblemSample(found, BootClock.nanos());
         });
@@ -146,27 +166,21 @@ public final class ReadinessMonitor implements AutoCloseable {
         void run() throws IOException, InterruptedException;
     }
 
-    private void repeat(String name, Check check) {
-        repeat(name, INTERVAL, check);
-    }
-
-    private void repeat(String name, Duration interval, Check check) {
-        Workers.startOptional(name, Workers.Priority.INHERITED, () -> {
-            String lastFailure = "";
-            do {
-                try {
-                    check.run();
-                } catch (IOException e) {
-                    boolean repeated = lastFailure.equals(e.toString());
-                    LOG.log(
-                            repeated ? Level.DEBUG : Level.WARNING,
-                            "background task {0} failed; retrying: {1}",
-                            name,
-                            e);
-                    lastFailure = e.toString();
-                }
-            } while (!closed.await(interval.toMillis(), TimeUnit.MILLISECONDS));
-        });
+    private void repeat(Duration interval, Check check) throws InterruptedException {
+        String lastFailure = "";
+        do {
+            try {
+                check.run();
+            } catch (IOException e) {
+                boolean repeated = lastFailure.equals(e.toString());
+                LOG.log(
+                        repeated ? Level.DEBUG : Level.WARNING,
+                        "background task {0} failed; retrying: {1}",
+                        Thread.currentThread().getName(),
+                        e);
+                lastFailure = e.toString();
+            }
+        } while (!closed.await(interval.toMillis(), TimeUnit.MILLISECONDS));
     }
 
     private void persistKnownVersion() throws IOException {
