@@ -42,8 +42,9 @@ test: debian host build ## Run the unit tests, short simulations, and a cluster 
 	@scripts/setup --tests
 	@scripts/test regular
 
-lint: ## Format the code, check the rules of style, and run Error Prone, NullAway and shellcheck
+lint: ## Format the code, check the rules of style, and run Error Prone, NullAway, shellcheck, ruff and mypy
 	@scripts/setup --analysis
+	@scripts/fetch-linters
 	@scripts/lint
 
 clean: ## Delete all build output
@@ -54,6 +55,7 @@ clean: ## Delete all build output
 check: debian host build ## Run all other tests except the long ones, the linters, sanitizers and short fuzz runs (root)
 	@scripts/setup --tests
 	@scripts/setup --analysis
+	@scripts/fetch-linters
 	@scripts/test check
 
 test-all: debian host ## Run or continue the long tests of this commit (ONLY='SUITE or CLASS...', NEW=1, root)
