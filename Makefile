@@ -199,6 +199,7 @@ $(HOME_DIR)/classpath: $(SOURCES) build/sources
 	    echo "make build: failed; Maven's full output is in build/build.log" >&2; exit 1; \
 	fi
 	@cp --preserve=timestamps $(MODULES:%=%/target/mfsha-*.jar) $(HOME_DIR)/lib/
+	@scripts/unpack-zstd $(HOME_DIR) "$$(uname -m)"
 	@scripts/find-jdk >$(HOME_DIR)/java-home
 	@cd $(HOME_DIR)/lib && LC_ALL=C ls | grep -v '^mfsha-lab-' >../classpath
 	@# A file that was edited during the build must cause another one.

@@ -35,6 +35,8 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <picocli.version>4.7.7</picocli.version>
     <jackson.version>3.3.1</jackson.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <zstd-jni.version>1.6.0-3</zstd-jni.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.1</archunit.version>
@@ -44,8 +46,8 @@
     <jspecify.version>1.0.1</jspecify.version>
     <jazzer.version>0.30.0</jazzer.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
-    <!-- Most tests are too short to benefit from the C2 compiler. -->
-    <mfsha.test.argLine>--enable-native-access=ALL-UNNAMED -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</mfsha.test.argLine>
+    <!-- Most tests are too short to benefit from the C2 compiler. bin/mfsha explains the last option. -->
+    <mfsha.test.argLine>--enable-native-access=ALL-UNNAMED -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djdk.util.jar.enableMultiRelease=false</mfsha.test.argLine>
     <!-- Most tests spend half their time waiting, so two CPUs carry three JVMs. -->
     <forkCount>3</forkCount>
     <jacoco.argLine/>
@@ -101,6 +103,16 @@
         <groupId>tools.jackson.dataformat</groupId>
         <artifactId>jackson-dataformat-cbor</artifactId>
         <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-codec-http</artifactId>
+        <version>${netty.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.luben</groupId>
+        <artifactId>zstd-jni</artifactId>
+        <version>${zstd-jni.version}</version>
       </dependency>
       <dependency>
         <groupId>org.junit</groupId>

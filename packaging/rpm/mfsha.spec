@@ -11,11 +11,11 @@ Name: mfsha
 Version: @VERSION@
 Release: 1
 Summary: @SUMMARY@
-License: Apache-2.0 AND MIT AND GPL-2.0-only WITH Classpath-exception-2.0 AND LGPL-2.1-or-later
+License: Apache-2.0 AND MIT AND BSD-2-Clause AND BSD-3-Clause AND GPL-2.0-only WITH Classpath-exception-2.0 AND LGPL-2.1-or-later
 Packager: @MAINTAINER@
 # The private libraries of the bundled Java runtime must not appear as provides or dependencies.
 AutoReqProv: no
-Requires: glibc >= @GLIBC@, iproute, libzstd.so.1()(64bit), nftables, util-linux
+Requires: glibc >= @GLIBC@, iproute, nftables, util-linux
 Recommends: moosefs-master
 Suggests: keepalived
 

@@ -1,5 +1,6 @@
 package org.mfsha.cli.commands;
 
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.mfsha.cli.text.StatusText;
+import org.mfsha.linux.zstd.ZstdOutput;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
 import org.mfsha.node.config.ConfigException;
@@ -42,6 +44,7 @@ final class WarmUpCommand implements Callable<Integer> {
             KeyFile.create(keyFile, new SecureRandom());
             readConfig(scratch);
             exchangeCommands(scratch.resolve("control.sock"));
+            new ZstdOutput(OutputStream.nullOutputStream()).close(); // Fails if the native library is missing.
             Daemon.installed().warmUp(keyFile);
         } finally {
             for (String name : List.of("key", "cfg")) {

@@ -1,10 +1,12 @@
 package org.mfsha.linux.zstd;
 
+import com.github.luben.zstd.ZstdDecompressCtx;
+import com.github.luben.zstd.ZstdException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 
 /**
  * Decompresses a stream of Zstandard frames. A truncated frame or a checksum mismatch causes an exception, so data that
@@ -16,16 +18,12 @@ public final class ZstdInput extends InputStream {
      */
     private static final int MAX_WINDOW_LOG = 23;
 
-    private static final int PARAMETER_MAX_WINDOW_LOG = 100;
-
     private final InputStream source;
-    private final Library library = Library.get();
-    private final Arena arena = Arena.ofConfined();
-    private final Buffer in = new Buffer(arena);
-    private final Buffer out = new Buffer(arena);
-    private final byte[] block = new byte[Buffer.BYTES];
-    private final MemorySegment context;
-    private int consumed;
+    private final ZstdDecompressCtx context;
+    private final Arena arena;
+    private final ByteBuffer in;
+    private final ByteBuffer out;
+    private final byte[] block = new byte[Library.BUFFER_BYTES];
     private boolean inFrame;
     private boolean closed;
 
@@ -33,12 +31,15 @@ public final class ZstdInput extends InputStream {
      * Creates a decompressing stream.
      *
      * @param source the stream of compressed bytes; closed together with this stream
-     * @throws IOException if libzstd is not installed
+     * @throws IOException if the native library cannot be loaded
      */
     public ZstdInput(InputStream source) throws IOException {
+        Library.load();
         this.source = source;
-        this.context = library.newDecompressor();
-        library.setDecompressor(context, PARAMETER_MAX_WINDOW_LOG, MAX_WINDOW_LOG);
+        this.context = new ZstdDecompressCtx().setLongMax(MAX_WINDOW_LOG);
+        this.arena = Arena.ofConfined();
+        this.in = Library.newBuffer(arena).limit(0);
+        this.out = Library.newBuffer(arena).limit(0);
     }
 
     @Override
@@ -49,21 +50,20 @@ public final class ZstdInput extends InputStream {
 
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {
-        while (consumed == out.position()) {
+        while (!out.hasRemaining()) {
             if (!decode()) {
                 return -1;
             }
         }
-        int count = Math.min(length, out.position() - consumed);
-        out.copy(consumed, bytes, offset, count);
-        consumed += count;
+        int count = Math.min(length, out.remaining());
+        out.get(bytes, offset, count);
         return count;
     }
 
     /** Decompresses the next block of input. Returns false at the end of the stream. */
     private boolean decode() throws IOException {
-        boolean wasFull = out.position() == Buffer.BYTES;
-        if (in.isExhausted() && !(inFrame && wasFull)) {
+        boolean mayHaveOutput = inFrame && out.limit() == out.capacity();
+        if (!in.hasRemaining() && !mayHaveOutput) {
             int read = source.read(block, 0, block.length);
             if (read < 0) {
                 if (inFrame) {
@@ -71,12 +71,16 @@ public final class ZstdInput extends InputStream {
                 }
                 return false;
             }
-            in.fill(block, 0, read);
+            in.clear().put(block, 0, read).flip();
         }
-        out.clear();
-        consumed = 0;
-        inFrame = library.decompress(context, out.struct(), in.struct()) != 0;
-        return true;
+        try {
+            inFrame = !context.decompressDirectByteBufferStream(out.clear(), in);
+            return true;
+        } catch (ZstdException e) {
+            throw new IOException("zstd: " + e.getMessage(), e);
+        } finally {
+            out.flip();
+        }
     }
 
     @Override
@@ -85,7 +89,7 @@ public final class ZstdInput extends InputStream {
             closed = true;
             try (source;
                     arena) {
-                library.freeDecompressor(context);
+                context.close();
             }
         }
     }

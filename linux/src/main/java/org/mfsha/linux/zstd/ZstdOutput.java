@@ -1,14 +1,14 @@
 package org.mfsha.linux.zstd;
 
+import com.github.luben.zstd.EndDirective;
+import com.github.luben.zstd.ZstdCompressCtx;
+import com.github.luben.zstd.ZstdException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 
-/**
- * Compresses a stream into a single Zstandard frame with a checksum. Uses about 2 MiB of native memory (measured with a
- * window of 2^{@value #WINDOW_LOG} bytes and level {@value #LEVEL}). Not thread-safe.
- */
+/** Compresses a stream into a single Zstandard frame with a checksum. Not thread-safe. */
 public final class ZstdOutput extends OutputStream {
     /**
      * Repetitions in changelogs are close together. A larger window gains little and costs memory in both compression
@@ -18,33 +18,28 @@ public final class ZstdOutput extends OutputStream {
 
     private static final int LEVEL = 3;
 
-    private static final int PARAMETER_LEVEL = 100;
-    private static final int PARAMETER_WINDOW_LOG = 101;
-    private static final int PARAMETER_CHECKSUM = 201;
-    private static final int CONTINUE = 0;
-    private static final int END = 2;
-
     private final OutputStream target;
-    private final Library library = Library.get();
-    private final Arena arena = Arena.ofConfined();
-    private final Buffer in = new Buffer(arena);
-    private final Buffer out = new Buffer(arena);
-    private final byte[] block = new byte[Buffer.BYTES];
-    private final MemorySegment context;
+    private final ZstdCompressCtx context;
+    private final Arena arena;
+    private final ByteBuffer in;
+    private final ByteBuffer out;
+    private final byte[] block = new byte[Library.BUFFER_BYTES];
     private boolean closed;
 
     /**
      * Creates a compressing stream and starts a frame.
      *
      * @param target the stream that receives the compressed bytes; closed together with this stream
-     * @throws IOException if libzstd is not installed
+     * @throws IOException if the native library cannot be loaded
      */
     public ZstdOutput(OutputStream target) throws IOException {
+        Library.load();
         this.target = target;
-        this.context = library.newCompressor();
-        library.setCompressor(context, PARAMETER_LEVEL, LEVEL);
-        library.setCompressor(context, PARAMETER_WINDOW_LOG, WINDOW_LOG);
-        library.setCompressor(context, PARAMETER_CHECKSUM, 1);
+        this.context =
+                new ZstdCompressCtx().setLevel(LEVEL).setWindowLog(WINDOW_LOG).setChecksum(true);
+        this.arena = Arena.ofConfined();
+        this.in = Library.newBuffer(arena);
+        this.out = Library.newBuffer(arena);
     }
 
     @Override
@@ -57,10 +52,12 @@ public final class ZstdOutput extends OutputStream {
         if (closed) {
             throw new IOException("zstd: the stream is closed");
         }
-        for (int done = 0; done < length; ) {
-            done += in.fill(bytes, offset + done, length - done);
-            while (!in.isExhausted()) {
-                compressAndWrite(CONTINUE);
+        for (int done = 0; done < length; done += in.limit()) {
+            in.clear()
+                    .put(bytes, offset + done, Math.min(length - done, in.capacity()))
+                    .flip();
+            while (in.hasRemaining()) {
+                compressAndWrite(EndDirective.CONTINUE);
             }
         }
     }
@@ -73,23 +70,25 @@ public final class ZstdOutput extends OutputStream {
         }
         closed = true;
         try (target;
-                arena) {
-            try {
-                in.fill(block, 0, 0);
-                while (compressAndWrite(END) != 0) {
-                    // Repeat until the frame is completely flushed.
-                }
-            } finally {
-                library.freeCompressor(context);
+                arena;
+                context) {
+            in.limit(0);
+            while (!compressAndWrite(EndDirective.END)) {
+                // Repeat until the frame is completely flushed.
             }
         }
     }
 
-    private long compressAndWrite(int directive) throws IOException {
-        out.clear();
-        long remaining = library.compress(context, out.struct(), in.struct(), directive);
-        out.copy(0, block, 0, out.position());
-        target.write(block, 0, out.position());
-        return remaining;
+    /** Returns whether all output has been flushed. */
+    private boolean compressAndWrite(EndDirective directive) throws IOException {
+        try {
+            boolean flushed = context.compressDirectByteBufferStream(out.clear(), in, directive);
+            int count = out.position();
+            out.get(0, block, 0, count);
+            target.write(block, 0, count);
+            return flushed;
+        } catch (ZstdException e) {
+            throw new IOException("zstd: " + e.getMessage(), e);
+        }
     }
 }

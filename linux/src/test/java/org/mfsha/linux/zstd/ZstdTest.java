@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.github.luben.zstd.ZstdCompressCtx;
+import com.github.luben.zstd.ZstdDecompressCtx;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.lang.reflect.Modifier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -89,6 +92,29 @@ class ZstdTest {
 
         assertThat(zstd.waitFor(60, TimeUnit.SECONDS)).isTrue();
         assertThat(Files.readAllBytes(directory.resolve("file"))).isEqualTo(plain);
+    }
+
+    /** The header of an empty frame, whose window has 2^23 or 2^24 bytes (RFC 8878, section 3.1.1). */
+    @Test
+    void rejectsWindowAboveEightMebibytes() throws IOException {
+        byte[] frame = {0x28, (byte) 0xb5, 0x2f, (byte) 0xfd, 0, 13 << 3, 1, 0, 0};
+        assertThat(decompressed(frame)).isEmpty();
+
+        frame[5] = 14 << 3;
+        assertThatThrownBy(() -> decompressed(frame)).hasMessageContaining("too much memory");
+    }
+
+    /** The tests run with the launcher's option, and other calls would block the garbage collector. */
+    @ParameterizedTest
+    @ValueSource(classes = {ZstdCompressCtx.class, ZstdDecompressCtx.class})
+    void launcherSelectsJniCalls(Class<?> context) {
+        assertThat(Path.of(System.getProperty("mfsha.root"), "bin/mfsha"))
+                .content()
+                .contains("-Djdk.util.jar.enableMultiRelease=" + System.getProperty("jdk.util.jar.enableMultiRelease"));
+        assertThat(context.getDeclaredMethods())
+                .filteredOn(method -> method.getName().endsWith("ompressDirectByteBufferStream0"))
+                .singleElement()
+                .matches(method -> Modifier.isNative(method.getModifiers()));
     }
 
     private static byte[] sampleChangelog(int bytes) {

@@ -1,39 +1,51 @@
 package org.mfsha.agent.monitoring.http;
 
-import java.io.Closeable;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoop;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.StandardProtocolFamily;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
-import java.nio.channels.SocketChannel;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.mfsha.node.workers.Failures;
 
 /**
  * Listens on one port at several addresses, of which some come and go. A socket can be bound only while the host has
- * its address. It then stays bound, and receives connections whenever the address is back. Not thread-safe, except for
- * {@link #wake}.
+ * its address. It then stays bound, and receives connections whenever the address is back. Confined to the event loop,
+ * whose shutdown closes the sockets.
  */
-final class HttpListeners implements Closeable {
+final class HttpListeners {
     private static final int BACKLOG = 64;
 
     private final int port;
-    private final Selector selector;
-    private final Map<InetAddress, ServerSocketChannel> bound = new HashMap<>();
+    private final ServerBootstrap bootstrap;
+    private final Map<InetAddress, Channel> bound = new HashMap<>();
+    private final Map<InetAddress, String> acceptErrors = new HashMap<>();
 
-    HttpListeners(int port) throws IOException {
+    /** @param accepted is called on the event loop for each new connection */
+    HttpListeners(int port, EventLoop loop, Consumer<SocketChannel> accepted) {
         this.port = port;
-        this.selector = Selector.open();
+        this.bootstrap = new ServerBootstrap().group(loop).childHandler(new ChannelInitializer<SocketChannel>() {
+            @Override
+            protected void initChannel(SocketChannel connection) {
+                accepted.accept(connection);
+            }
+        });
     }
 
     /**
@@ -41,22 +53,23 @@ final class HttpListeners implements Closeable {
      *
      * @param required the addresses that the host must have
      * @param optional the addresses that are skipped while the host lacks them
-     * @return the error for each address at which it could not listen
+     * @return the error for each address at which it could not listen, or could not accept since the last update
      */
-    Map<InetAddress, String> update(List<InetAddress> required, List<InetAddress> optional) throws IOException {
+    Map<InetAddress, String> update(List<InetAddress> required, List<InetAddress> optional) {
         List<InetAddress> wanted = new ArrayList<>(required);
         wanted.addAll(optional);
-        for (Map.Entry<InetAddress, ServerSocketChannel> listener : bound.entrySet()) {
-            if (!wanted.contains(listener.getKey())) {
-                listener.getValue().close();
+        bound.forEach((address, listener) -> {
+            if (!wanted.contains(address)) {
+                var _ = listener.close();
             }
-        }
-        bound.keySet().retainAll(wanted);
-        Map<InetAddress, String> errors = new LinkedHashMap<>();
+        });
+        bound.values().removeIf(listener -> !listener.isOpen());
+        Map<InetAddress, String> errors = new LinkedHashMap<>(acceptErrors);
+        acceptErrors.clear();
         for (InetAddress address : wanted) {
             if (!bound.containsKey(address) && (required.contains(address) || isAssigned(address))) {
                 try {
-                    bound.put(address, listen(address));
+                    bound.put(address, register(address, bind(address)));
                 } catch (IOException e) {
                     errors.put(address, Failures.message(e));
                 }
@@ -70,33 +83,25 @@ final class HttpListeners implements Closeable {
         return !bound.isEmpty();
     }
 
-    /** Returns new connections, in blocking mode; none after the timeout or {@link #wake}. */
-    List<Socket> accept(Duration timeout) throws IOException {
-        selector.select(timeout.toMillis());
-        List<Socket> accepted = new ArrayList<>();
-        try {
-            for (SelectionKey key : selector.selectedKeys()) {
-                SocketChannel connection = ((ServerSocketChannel) key.channel()).accept();
-                if (connection != null) {
-                    accepted.add(connection.socket());
-                }
-            }
-        } catch (IOException e) {
-            if (accepted.isEmpty()) { // Otherwise the caller must get them, and the next call fails again.
-                throw e;
-            }
-        }
-        selector.selectedKeys().clear();
-        return accepted;
-    }
-
-    /** Ends the current or the next wait in {@link #accept}. Never blocks. */
-    void wake() {
-        selector.wakeup();
+    private Channel register(InetAddress address, ServerSocketChannel socket) {
+        ChannelFactory<ServerChannel> factory = () -> new NioServerSocketChannel(socket);
+        return bootstrap
+                .clone()
+                .channelFactory(factory)
+                .handler(new ChannelInboundHandlerAdapter() {
+                    /** Closes the socket until the next update. The usual cause is a lack of descriptors. */
+                    @Override
+                    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+                        acceptErrors.put(address, Failures.message(cause));
+                        var _ = context.close();
+                    }
+                })
+                .register()
+                .channel();
     }
 
     private static boolean isAssigned(InetAddress address) {
-        try (SocketChannel probe = SocketChannel.open(family(address))) {
+        try (var probe = java.nio.channels.SocketChannel.open(family(address))) {
             probe.bind(new InetSocketAddress(address, 0));
             return true;
         } catch (IOException | UnsupportedOperationException _) {
@@ -104,19 +109,17 @@ final class HttpListeners implements Closeable {
         }
     }
 
-    private ServerSocketChannel listen(InetAddress address) throws IOException {
-        ServerSocketChannel channel;
+    private ServerSocketChannel bind(InetAddress address) throws IOException {
+        ServerSocketChannel socket;
         try {
-            channel = ServerSocketChannel.open(family(address));
+            socket = ServerSocketChannel.open(family(address));
         } catch (UnsupportedOperationException e) {
             throw new IOException("IPv6 is not available on this host", e);
         }
         try {
-            channel.bind(new InetSocketAddress(address, port), BACKLOG);
-            channel.configureBlocking(false).register(selector, SelectionKey.OP_ACCEPT);
-            return channel;
+            return socket.bind(new InetSocketAddress(address, port), BACKLOG);
         } catch (IOException e) {
-            channel.close();
+            socket.close();
             throw e;
         }
     }
@@ -124,13 +127,5 @@ final class HttpListeners implements Closeable {
     /** On an IPv6 socket, Java would treat 0.0.0.0 as including all IPv6 addresses, which are often public. */
     private static StandardProtocolFamily family(InetAddress address) {
         return address instanceof Inet4Address ? StandardProtocolFamily.INET : StandardProtocolFamily.INET6;
-    }
-
-    @Override
-    public void close() throws IOException {
-        selector.close();
-        for (ServerSocketChannel channel : bound.values()) {
-            channel.close();
-        }
     }
 }

@@ -1,7 +1,9 @@
 package org.mfsha.agent.monitoring.http;
 
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.netty.util.NetUtil;
+import java.net.InetSocketAddress;
+import java.net.URI;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -28,23 +30,17 @@ record Request(
     }
 
     /**
-     * Parses a query string.
+     * Creates the request for a target that arrived at the given local address.
      *
-     * @throws IllegalArgumentException if the percent-encoding is invalid
+     * @throws IllegalArgumentException if the target is not correctly encoded
      */
-    static Map<String, String> parseQuery(String text) {
+    static Request of(
+            String method, String target, InetSocketAddress local, Optional<String> host, Optional<String> origin) {
+        var uri = new QueryStringDecoder(URI.create(URI.create(target).toASCIIString()));
         Map<String, String> query = new HashMap<>();
-        for (String part : text.split("&", -1)) {
-            int equals = part.indexOf('=');
-            if (equals > 0) {
-                query.put(decode(part.substring(0, equals)), decode(part.substring(equals + 1)));
-            }
-        }
-        return query;
-    }
-
-    private static String decode(String text) {
-        return URLDecoder.decode(text, StandardCharsets.UTF_8);
+        uri.parameters().forEach((name, values) -> query.put(name, values.getLast()));
+        String url = "http://" + NetUtil.toSocketAddressString(local) + uri.uri();
+        return new Request(method, uri.rawPath(), query, url, host, origin);
     }
 
     /**

@@ -1,32 +1,37 @@
 package org.mfsha.agent.monitoring.http;
 
-import java.util.Map;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Supplier;
-import org.mfsha.node.status.RecordJson;
+import org.mfsha.node.status.TakeoverRecord;
 import org.mfsha.node.workers.Failures;
 
-/** Routes HTTP requests to the health checks, the status page, the JSON endpoints and the metrics. Thread-safe. */
+/** Routes HTTP requests to the health checks, the status page, the JSON endpoints and the metrics. Not thread-safe. */
 final class Routes {
     private static final Set<String> ALLOWED_METHODS = Set.of("GET", "HEAD", "OPTIONS");
 
-    private final Supplier<Optional<Snapshot>> snapshots;
     private final Overview overview;
     private final AllowedOrigins allowedOrigins;
-    private final StatusPage page;
+    private final Response page;
 
-    /** @param snapshots supplies the current snapshot, or empty if the agent is too busy to provide one */
-    Routes(Supplier<Optional<Snapshot>> snapshots, Overview overview, AllowedOrigins allowedOrigins) {
-        this.snapshots = snapshots;
+    /** The history can have megabytes and rarely changes, so all requests share one response. */
+    private List<TakeoverRecord> takeovers = List.of();
+
+    private Response history = Response.json(List.of());
+
+    Routes(Overview overview, AllowedOrigins allowedOrigins) {
         this.overview = overview;
         this.allowedOrigins = allowedOrigins;
-        this.page = StatusPage.load(overview.agents().values());
+        this.page = StatusPage.load(overview.agents().values()).toResponse();
     }
 
-    /** Returns the response to a request. An invalid request gets an error response that explains the problem. */
-    Response handle(Request request) {
+    /**
+     * Returns the response to a request. An invalid request gets an error response that explains the problem.
+     *
+     * @param current the current snapshot, or empty if the agent is too busy to provide one
+     */
+    Response handle(Request request, Optional<Snapshot> current) {
         if (!ALLOWED_METHODS.contains(request.method())) {
             return Response.text(
                             Response.METHOD_NOT_ALLOWED,
@@ -34,8 +39,9 @@ final class Routes {
                     .withHeader("Allow", "GET, HEAD, OPTIONS");
         }
         try {
-            Response response =
-                    health(request).or(() -> redirectUntrustedHost(request)).orElseGet(() -> content(request));
+            Response response = health(request, current)
+                    .or(() -> redirectUntrustedHost(request))
+                    .orElseGet(() -> content(request, current));
             return request.origin()
                     .filter(allowedOrigins::allows)
                     .map(origin -> response.withHeader("Access-Control-Allow-Origin", origin))
@@ -49,29 +55,27 @@ final class Routes {
      * Handles the health checks. They accept any {@code Host} header, because load balancers set their own and the
      * identity of the leader is not secret.
      */
-    private Optional<Response> health(Request request) {
+    private Optional<Response> health(Request request, Optional<Snapshot> current) {
         Optional<Long> lag = request.numberParameter("lag");
         return switch (request.path()) {
-            case "/leader" -> Optional.of(check(Health::leader));
-            case "/standby" -> Optional.of(check(snapshot -> Health.standby(snapshot, lag)));
-            case "/readyz" -> Optional.of(check(snapshot -> Health.ready(snapshot, lag)));
-            case "/redundant" -> Optional.of(check(Health::redundant));
-            case "/healthz" -> Optional.of(check(Health::alive));
+            case "/leader" -> Optional.of(check(current, Health::leader));
+            case "/standby" -> Optional.of(check(current, snapshot -> Health.standby(snapshot, lag)));
+            case "/readyz" -> Optional.of(check(current, snapshot -> Health.ready(snapshot, lag)));
+            case "/redundant" -> Optional.of(check(current, Health::redundant));
+            case "/healthz" -> Optional.of(check(current, Health::alive));
             default -> Optional.empty();
         };
     }
 
-    private Response check(Function<Snapshot, Health.Result> health) {
-        return withSnapshot(snapshot -> {
+    private static Response check(Optional<Snapshot> current, Function<Snapshot, Health.Result> health) {
+        return withSnapshot(current, snapshot -> {
             Health.Result result = health.apply(snapshot);
             return Response.text(result.passed() ? Response.OK : Response.UNAVAILABLE, result.message());
         });
     }
 
-    private Response withSnapshot(Function<Snapshot, Response> handler) {
-        return snapshots
-                .get()
-                .map(handler)
+    private static Response withSnapshot(Optional<Snapshot> current, Function<Snapshot, Response> handler) {
+        return current.map(handler)
                 .orElseGet(() -> Response.text(
                         Response.UNAVAILABLE, "the status is not available: the agent is busy or shutting down"));
     }
@@ -89,25 +93,31 @@ final class Routes {
                         .withHeader("Location", request.canonicalUrl()));
     }
 
-    private Response content(Request request) {
+    private Response content(Request request, Optional<Snapshot> current) {
         return switch (request.path()) {
-            case "/" -> page.toResponse();
-            case "/status" -> withSnapshot(snapshot -> Response.json(snapshot.status()));
-            case "/history" ->
-                withSnapshot(snapshot -> Response.json(
-                        snapshot.takeovers().stream().map(RecordJson::toMap).toList()));
+            case "/" -> page;
+            case "/status" -> withSnapshot(current, snapshot -> Response.json(snapshot.status()));
+            case "/history" -> withSnapshot(current, this::history);
             case "/overview" -> {
                 long after = request.numberParameter("after").orElse(0L);
-                yield withSnapshot(snapshot -> Response.json(overview.toMap(snapshot, after)));
+                yield withSnapshot(current, snapshot -> Response.json(overview.toMap(snapshot, after)));
             }
             case "/metrics" ->
-                withSnapshot(snapshot ->
-                        new Response(Response.OK, Metrics.CONTENT_TYPE, Metrics.format(snapshot), Map.of()));
+                withSnapshot(
+                        current, snapshot -> new Response(Response.OK, Metrics.CONTENT_TYPE, Metrics.format(snapshot)));
             default ->
                 Response.text(
                         Response.NOT_FOUND,
                         "not found; available paths: / /status /history /metrics /leader /standby /readyz /healthz"
                                 + " /redundant");
         };
+    }
+
+    private Response history(Snapshot snapshot) {
+        if (!snapshot.takeovers().equals(takeovers)) {
+            history = Response.json(snapshot.takeovers());
+            takeovers = snapshot.takeovers();
+        }
+        return history;
     }
 }

@@ -8,7 +8,6 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.Collection;
-import java.util.Map;
 import java.util.Objects;
 
 /**
@@ -43,7 +42,7 @@ record StatusPage(String html, String policy) {
     }
 
     Response toResponse() {
-        return new Response(Response.OK, "text/html; charset=utf-8", html, Map.of())
+        return new Response(Response.OK, "text/html; charset=utf-8", html)
                 .withHeader("Content-Security-Policy", policy)
                 .withHeader("Referrer-Policy", "no-referrer");
     }

@@ -1,31 +1,25 @@
 package org.mfsha.agent.monitoring.http;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-import java.io.IOException;
+import io.netty.channel.ManualIoEventLoop;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.SocketChannel;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.Inet6Address;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.mfsha.agent.network.transport.ConnectionQuota;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.node.config.Addresses;
 import org.mfsha.node.config.ClusterConfig;
@@ -35,57 +29,44 @@ import org.mfsha.node.config.ListenAddresses;
 import org.mfsha.node.config.Node;
 import org.mfsha.node.status.Problem;
 import org.mfsha.node.status.ProblemId;
-import org.mfsha.node.workers.Timeouts;
 import org.mfsha.node.workers.Workers;
 
 /**
- * Serves HTTP on threads with normal scheduling priority, one request per connection. Thread-safe.
- *
- * <p>The JDK's HTTP server is not used because it has a single connection limit for all peers, so any peer could block
- * the health checks. This server applies a quota per source address as soon as it accepts a connection, and reserves a
- * separate quota for each cluster node.
+ * Serves HTTP with Netty, one request per connection. A single thread with normal scheduling priority handles all
+ * connections without blocking, so no client and no new address needs a further thread. Thread-safe.
  */
 public final class WebServer implements AutoCloseable {
     private static final Logger LOG = System.getLogger(WebServer.class.getName());
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    /** These threads answer the health checks while the host refuses new threads. */
-    private static final int PERMANENT_THREADS = 2;
-
-    private static final int THREAD_KEEP_ALIVE_SECONDS = 10;
     private static final int HISTORY_INTERVAL_SECONDS = 2;
     /** Browsers omit this port from a page's origin. */
     private static final int DEFAULT_HTTP_PORT = 80;
-    /**
-     * The maximum number of concurrent connections for each node, and for all other peers combined. A single other peer
-     * may use a quarter of it.
-     */
-    private static final int MAX_CONNECTIONS = 64;
 
-    private static final Duration SNAPSHOT_TIMEOUT = Timeouts.longerInTests(Duration.ofSeconds(2));
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
+    /** The kernel would otherwise keep megabytes for each client that does not read, even after the close. */
+    private static final int SEND_BUFFER_BYTES = 64 * 1024;
+
+    private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(2);
+
+    static {
+        // Netty would search for a hardware address to name its connections, and load the flight recorder.
+        System.setProperty("io.netty.machineId", "00:00:00:00:00:00");
+        System.setProperty("io.netty.jfr.enabled", "false");
+    }
 
     private final ListenAddresses listen;
     private final int port;
     private final Supplier<Snapshot> source;
     private final StatusHistory statusHistory = new StatusHistory();
-    private final Supplier<Optional<Snapshot>> snapshots;
+    private final SnapshotCache snapshots;
     private final ScheduledExecutorService collector = Workers.scheduler("http-collector");
-    private final ScheduledThreadPoolExecutor timeouts = Workers.scheduler("http-timeouts");
-    private final CountDownLatch closed = new CountDownLatch(1);
-    private final ConnectionQuota quota = new ConnectionQuota(MAX_CONNECTIONS, this::isNode);
+    private final AtomicBoolean addressesChanged = new AtomicBoolean();
 
-    @GuardedBy("this")
-    private final Set<Socket> admitted = new HashSet<>();
-
-    @GuardedBy("this")
-    private final Set<Socket> idle = new LinkedHashSet<>(); // oldest first
-
+    private volatile boolean closed;
     private volatile Routes routes;
     private volatile ClusterConfig cluster;
     private volatile List<InetAddress> implied;
-    private volatile Optional<HttpListeners> listeners = Optional.empty();
+    private volatile Optional<ManualIoEventLoop> running = Optional.empty();
     private volatile boolean listening;
     private volatile Optional<Coordinator.LeaderStage> stage = Optional.empty();
     private volatile List<Problem> problems = List.of();
@@ -99,7 +80,7 @@ public final class WebServer implements AutoCloseable {
         this.listen = config.value(Key.HTTP_LISTEN);
         this.port = config.value(Key.HTTP_PORT).intValue();
         this.source = source;
-        this.snapshots = new SnapshotCache(source::get, collector, System::nanoTime, SNAPSHOT_TIMEOUT)::get;
+        this.snapshots = new SnapshotCache(source, collector, System::nanoTime, SNAPSHOT_TIMEOUT);
         this.routes = routes(config);
         this.cluster = config.cluster();
         this.implied = listen.implied(config);
@@ -116,7 +97,8 @@ public final class WebServer implements AutoCloseable {
     public void observe(Coordinator.View view) {
         if (!view.leading().equals(stage)) {
             stage = view.leading();
-            listeners.ifPresent(HttpListeners::wake);
+            addressesChanged.set(true);
+            running.ifPresent(ManualIoEventLoop::wakeup);
         }
     }
 
@@ -134,9 +116,7 @@ public final class WebServer implements AutoCloseable {
                 .collect(Collectors.toCollection(HashSet::new));
         config.virtualIps().forEach(virtualIp -> origins.add(origin(virtualIp.address())));
         return new Routes(
-                snapshots,
-                new Overview(statusHistory, config.value(Key.LEASE_MILLIS), agents),
-                new AllowedOrigins(origins));
+                new Overview(statusHistory, config.value(Key.LEASE_MILLIS), agents), new AllowedOrigins(origins));
     }
 
     /**
@@ -156,7 +136,7 @@ public final class WebServer implements AutoCloseable {
         if (port != 0) {
             var _ = collector.scheduleWithFixedDelay(
                     this::recordHistory, 0, HISTORY_INTERVAL_SECONDS, TimeUnit.SECONDS);
-            Workers.startOptional("http-accept", Workers.Priority.NORMAL, this::listen);
+            Workers.startOptional("http", Workers.Priority.NORMAL, this::serve);
         }
     }
 
@@ -179,149 +159,59 @@ public final class WebServer implements AutoCloseable {
         }
     }
 
-    /** Runs the accept thread. The worker threads are created from this thread and inherit its scheduling priority. */
-    private void listen() {
+    /** Runs the event loop until the server is closed. */
+    private void serve() {
+        var loop = new ManualIoEventLoop(Thread.currentThread(), NioIoHandler.newFactory());
         try {
-            do {
-                try {
-                    accept();
-                } catch (IOException e) {
-                    problems = unavailable("accept connections on port " + port + " (" + e.getMessage() + ")");
+            var table = new ConnectionTable(this::isNode);
+            var listeners = new HttpListeners(port, loop, connection -> accept(connection, table));
+            var _ = loop.scheduleWithFixedDelay(
+                    () -> addressesChanged.set(true), 0, RETRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+            running = Optional.of(loop);
+            while (!closed) {
+                if (addressesChanged.getAndSet(false)) {
+                    bind(listeners);
                 }
-            } while (!closed.await(RETRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private void accept() throws IOException {
-        try (var workers = new ThreadPoolExecutor(
-                        PERMANENT_THREADS,
-                        Integer.MAX_VALUE, // One thread per connection.
-                        THREAD_KEEP_ALIVE_SECONDS,
-                        TimeUnit.SECONDS,
-                        new SynchronousQueue<>(),
-                        Workers.factory("http", Workers.Priority.INHERITED));
-                var sockets = new HttpListeners(port)) {
-            workers.prestartAllCoreThreads();
-            listeners = Optional.of(sockets);
-            while (closed.getCount() > 0) {
-                bind(sockets);
-                for (Socket socket : sockets.accept(RETRY_INTERVAL)) {
-                    if (admit(socket)) {
-                        dispatch(socket, workers);
-                    } else {
-                        socket.close();
-                    }
-                }
+                loop.run(RETRY_INTERVAL.toNanos());
             }
         } finally {
-            listeners = Optional.empty();
+            running = Optional.empty();
             listening = false;
+            var _ = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+            loop.runNow(); // Closes all sockets.
         }
     }
 
-    private void bind(HttpListeners sockets) throws IOException {
-        String errors = sockets.update(listen.explicit(), implied).entrySet().stream()
+    private void bind(HttpListeners listeners) {
+        String errors = listeners.update(listen.explicit(), implied).entrySet().stream()
                 .map(error -> host(error.getKey()) + ":" + port + " (" + error.getValue() + ")")
                 .collect(Collectors.joining(", "));
-        problems = errors.isEmpty() ? List.of() : unavailable("listen on " + errors);
-        listening = sockets.isListening();
+        problems = errors.isEmpty()
+                ? List.of()
+                : List.of(ProblemId.HTTP_UNAVAILABLE.local(
+                        "the HTTP server could not listen on " + errors,
+                        "free the port, or change HTTP_LISTEN or HTTP_PORT and restart the agent"));
+        listening = listeners.isListening();
     }
 
-    private static List<Problem> unavailable(String action) {
-        return List.of(ProblemId.HTTP_UNAVAILABLE.local(
-                "the HTTP server could not " + action,
-                "free the port, or change HTTP_LISTEN or HTTP_PORT and restart the agent"));
-    }
-
-    /** Closes the connection if all threads are busy, and the host refuses a further one. */
-    private void dispatch(Socket socket, Executor workers) throws IOException {
-        try {
-            workers.execute(() -> serve(socket));
-        } catch (OutOfMemoryError e) {
-            LOG.log(Level.DEBUG, "no thread for the HTTP connection from {0}: {1}", socket.getInetAddress(), e);
-            release(socket);
-            socket.close();
+    private void accept(SocketChannel connection, ConnectionTable table) {
+        if (table.admit(connection, connection.remoteAddress().getAddress())) {
+            connection.config().setSendBufferSize(SEND_BUFFER_BYTES);
+            HttpExchange.start(connection, connection.localAddress(), table, this::respond);
+        } else {
+            var _ = connection.close();
         }
     }
 
-    /**
-     * Admits a connection if the quota allows it. If the quota is exhausted, first evicts a connection that has not
-     * sent its request yet: one from the same peer, or else one from any peer that is not a cluster node.
-     */
-    private synchronized boolean admit(Socket socket) throws IOException {
-        InetAddress source = socket.getInetAddress();
-        if (!quota.tryAcquire(source)) {
-            Optional<Socket> victim = idle.stream()
-                    .filter(other -> other.getInetAddress().equals(source))
-                    .findFirst()
-                    .or(() -> idle.stream()
-                            .filter(other -> !isNode(other.getInetAddress()))
-                            .findFirst());
-            if (victim.isPresent()) {
-                release(victim.get());
-                victim.get().close();
-            }
-            if (!quota.tryAcquire(source)) {
-                return false;
-            }
-        }
-        admitted.add(socket);
-        idle.add(socket);
-        return true;
-    }
-
-    private synchronized void markActive(Socket socket) {
-        idle.remove(socket);
-    }
-
-    private synchronized void release(Socket socket) {
-        idle.remove(socket);
-        if (admitted.remove(socket)) {
-            quota.release(socket.getInetAddress());
-        }
-    }
-
-    private void serve(Socket socket) {
-        try (socket) {
-            Future<?> timeout = closeAfter(socket, REQUEST_TIMEOUT);
-            try {
-                List<String> head = HttpConnection.readHead(socket.getInputStream());
-                markActive(socket);
-                timeout.cancel(false);
-                timeout = closeAfter(socket, RESPONSE_TIMEOUT);
-                socket.getOutputStream()
-                        .write(HttpConnection.respond(
-                                head, (InetSocketAddress) socket.getLocalSocketAddress(), routes));
-            } finally {
-                timeout.cancel(false);
-            }
-        } catch (IOException | RuntimeException e) {
-            // An unauthenticated peer must not be able to flood the log or terminate the agent with an uncaught
-            // exception.
-            LOG.log(Level.DEBUG, "HTTP connection from {0} failed: {1}", socket.getInetAddress(), e);
-        } finally {
-            release(socket);
-        }
-    }
-
-    private Future<?> closeAfter(Socket socket, Duration timeout) {
-        return timeouts.schedule(
-                () -> {
-                    socket.close();
-                    return null;
-                },
-                timeout.toMillis(),
-                TimeUnit.MILLISECONDS);
+    private CompletableFuture<Response> respond(Request request, Executor loop) {
+        return snapshots.get().thenApplyAsync(snapshot -> routes.handle(request, snapshot), loop);
     }
 
     /** Stops the server. */
     @Override
     public void close() {
-        closed.countDown();
-        listeners.ifPresent(HttpListeners::wake);
-        timeouts.shutdown();
+        closed = true;
+        running.ifPresent(ManualIoEventLoop::wakeup);
         collector.shutdownNow();
     }
 }

@@ -2,6 +2,8 @@ package org.mfsha.agent.monitoring.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,13 +19,13 @@ final class RoutesTest {
     private final StatusHistory statusHistory = new StatusHistory();
     private Optional<Snapshot> snapshot = Optional.of(Snapshots.seenBy("m2"));
     private final Routes routes = new Routes(
-            () -> snapshot,
             new Overview(statusHistory, 500, Map.of("m1", M1, "m2", "http://10.77.0.12:9431")),
             new AllowedOrigins(Set.of(M1)));
 
     private Response request(String method, String path, String query, String host, Optional<String> origin) {
-        return routes.handle(new Request(
-                method, path, Request.parseQuery(query), "http://10.77.0.12:9431" + path, Optional.of(host), origin));
+        String target = query.isEmpty() ? path : path + "?" + query;
+        var local = new InetSocketAddress(InetAddress.ofLiteral("10.77.0.12"), 9431);
+        return routes.handle(Request.of(method, target, local, Optional.of(host), origin), snapshot);
     }
 
     private Response request(String method, String path) {

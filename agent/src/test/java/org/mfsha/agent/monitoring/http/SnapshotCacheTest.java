@@ -3,7 +3,8 @@ package org.mfsha.agent.monitoring.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,7 +38,7 @@ final class SnapshotCacheTest {
                 Duration.ofMinutes(1));
 
         for (int millis = 0; millis < 1_000; millis++) {
-            assertThat(cache.get()).isPresent();
+            assertThat(cache.get().join()).isPresent();
             nanos.addAndGet(1_000_000);
         }
 
@@ -46,16 +47,11 @@ final class SnapshotCacheTest {
 
     @Test
     void returnsEmptyWhenCollectionTimesOut() {
-        var never = new CountDownLatch(1);
-        var cache = new SnapshotCache(
-                () -> {
-                    never.await();
-                    return snapshot;
-                },
-                collector,
-                nanos::get,
-                Duration.ofMillis(1));
+        var collected = new CompletableFuture<Snapshot>();
+        var cache = new SnapshotCache(collected::join, collector, nanos::get, Duration.ofMillis(1));
 
-        assertThat(cache.get()).isEmpty();
+        assertThat(cache.get().join()).isEmpty();
+        assertThat(cache.get()).as("a further request").isCompletedWithValue(Optional.empty());
+        collected.complete(snapshot);
     }
 }

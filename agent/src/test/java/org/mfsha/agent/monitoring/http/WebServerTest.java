@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.ConnectException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -15,10 +16,16 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.network.transport.Loopback;
@@ -33,23 +40,31 @@ final class WebServerTest {
     private static final int PORT = 19_425;
 
     private final Inet4Address host = new Loopback().host(1);
+    private final List<Socket> clients = new ArrayList<>();
     private Optional<WebServer> server = Optional.empty();
 
     private WebServer start(int port) {
+        Snapshot snapshot = Snapshots.seenBy("m1");
+        return start(port, () -> snapshot);
+    }
+
+    private WebServer start(int port, Supplier<Snapshot> source) {
         Config config = TestConfig.ofCandidate("m1", LOOPBACK.getHostAddress())
                 .set("HTTP_LISTEN", host.getHostAddress())
                 .set("HTTP_PORT", port)
                 .build();
-        Snapshot snapshot = Snapshots.seenBy("m1");
-        var created = new WebServer(config, () -> snapshot);
+        var created = new WebServer(config, source);
         server = Optional.of(created);
         created.start();
         return created;
     }
 
     @AfterEach
-    void stop() {
+    void stop() throws IOException {
         server.ifPresent(WebServer::close);
+        for (Socket client : clients) {
+            client.close();
+        }
     }
 
     private HttpResponse<String> send(String method, String path) throws IOException, InterruptedException {
@@ -150,6 +165,139 @@ final class WebServerTest {
                 socket.close();
             }
         }
+    }
+
+    @Test
+    void thousandsOfConnectionsTakeNoThreadsAndFewDescriptors() throws Exception {
+        Await.until("the server to listen", start(PORT)::isListening);
+        assertThat(exchange("GET /leader HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 200");
+        long threads = serverThreads();
+        long descriptors = descriptors();
+
+        for (int i = 0; i < 2_000; i++) {
+            connect(i, "GET / HTTP/1.1\r\nX: ");
+            if (i % 50 == 0) { // Also keeps the backlog from overflowing, which would delay a connection by a second.
+                assertThat(exchange("GET /leader HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 200");
+            }
+        }
+
+        assertThat(descriptors() - descriptors - clients.size()).isLessThan(100);
+        assertThat(serverThreads()).isLessThanOrEqualTo(threads);
+    }
+
+    @Test
+    void clientsThatNeverReadALongHistoryTakeLittleMemoryAndBlockNoHealthCheck() throws Exception {
+        Snapshot usual = Snapshots.seenBy("m1");
+        var longHistory = new Snapshot(
+                usual.atMillis(),
+                usual.status(),
+                usual.coreIdleMillis(),
+                usual.leaseMillis(),
+                Collections.nCopies(15_000, usual.takeovers().getLast()),
+                usual.takeoverCounts(),
+                usual.transport(),
+                usual.archive(),
+                usual.verification(),
+                usual.diskProblem(),
+                usual.processStats());
+        Await.until("the server to listen", start(PORT, () -> longHistory)::isListening);
+        assertThat(exchange("GET /history HTTP/1.0\r\n\r\n"))
+                .hasSizeGreaterThan(3 << 20)
+                .endsWith("}]\n");
+        long heap = liveHeapBytes();
+
+        for (int i = 0; i < 64; i++) {
+            assertThat(connect(i, "GET /history HTTP/1.0\r\n\r\n")
+                            .getInputStream()
+                            .read())
+                    .isEqualTo('H');
+        }
+
+        assertThat(liveHeapBytes() - heap).isLessThan(20 << 20);
+        assertThat(exchange("GET /leader HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 200");
+        assertThat(clients.getFirst().getInputStream().readAllBytes()).hasSizeLessThan(1 << 20);
+    }
+
+    @Test
+    void rejectsMalformedAndOversizedRequests() throws Exception {
+        Await.until("the server to listen", start(PORT)::isListening);
+
+        for (String request : List.of(
+                "GET /%zz HTTP/1.0\r\n\r\n",
+                "GET /leader\r\n\r\n",
+                "GET /leader HTTP/1.0\r\nX: " + "x".repeat(16 * 1024) + "\r\n\r\n",
+                "GET /leader HTTP/1.0\r\n" + "a:\r\n".repeat(101) + "\r\n")) {
+            assertThat(exchange(request)).startsWith("HTTP/1.1 400");
+        }
+    }
+
+    @Test
+    void answersScriptThatEndsLinesWithLineFeedAndClosesItsOutput() throws Exception {
+        Await.until("the server to listen", start(PORT)::isListening);
+
+        Socket script = connect(0, "GET /leader HTTP/1.1\n\n");
+        script.shutdownOutput();
+
+        assertThat(script.getInputStream()).asString(StandardCharsets.UTF_8).endsWith("epoch 4\n");
+    }
+
+    @Test
+    void closesConnectionWhoseRequestStaysIncomplete() throws Exception {
+        Await.until("the server to listen", start(PORT)::isListening);
+
+        assertThat(connect(0, "GET /leader HT").getInputStream().read()).isEqualTo(-1);
+    }
+
+    @Test
+    void reportsBusyAgentAndFailedCollection() throws Exception {
+        var collected = new CompletableFuture<Snapshot>();
+        Await.until("the server to listen", start(PORT, collected::join)::isListening);
+
+        assertThat(exchange("GET /leader HTTP/1.0\r\n\r\n"))
+                .startsWith("HTTP/1.1 503")
+                .contains("busy");
+
+        collected.completeExceptionally(new IllegalStateException("a defect"));
+        Await.until("an error", () -> exchange("GET /leader HTTP/1.0\r\n\r\n").startsWith("HTTP/1.1 500"));
+    }
+
+    /** Sends a text from one of ten addresses that belong to no node. */
+    private Socket connect(int number, String text) throws IOException {
+        var socket = new Socket();
+        clients.add(socket);
+        socket.setReceiveBufferSize(4_096);
+        socket.setSoTimeout(60_000);
+        socket.bind(new InetSocketAddress("127.0.0." + (2 + number % 10), 0));
+        socket.connect(new InetSocketAddress(host, PORT));
+        socket.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
+        return socket;
+    }
+
+    private String exchange(String request) {
+        try (var socket = new Socket(host, PORT, InetAddress.ofLiteral("127.0.0.99"), 0)) {
+            socket.setSoTimeout(60_000);
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static long serverThreads() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().startsWith("http"))
+                .count();
+    }
+
+    private static long descriptors() throws IOException {
+        try (Stream<Path> open = Files.list(Path.of("/proc/self/fd"))) {
+            return open.count();
+        }
+    }
+
+    private static long liveHeapBytes() {
+        ManagementFactory.getMemoryMXBean().gc();
+        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
     }
 
     private boolean isHealthy() {
