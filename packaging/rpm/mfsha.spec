@@ -25,9 +25,6 @@ Suggests: keepalived
 %install
 cp -a @ROOT@/. %{buildroot}
 
-%pre
-@BEFORE_INSTALL@
-
 %post
 upgrade=
 if [ "$1" -gt 1 ]; then upgrade=yes; fi
