@@ -305,7 +305,6 @@
             <!-- JUnit would only warn about a test that it cannot run, such as a private method. -->
             <junit.platform.discovery.issue.severity.critical>WARNING</junit.platform.discovery.issue.severity.critical>
             <mfsha.root>${mfsha.root}</mfsha.root>
-            <mfsha.test.stallSeconds>15</mfsha.test.stallSeconds>
             <mfsha.test.temporaryLabs>true</mfsha.test.temporaryLabs>
             <mfsha.synchronous>${mfsha.root}/build/native/libmfsha-synchronous.so</mfsha.synchronous>
           </systemPropertyVariables>
