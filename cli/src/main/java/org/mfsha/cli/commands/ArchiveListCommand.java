@@ -81,7 +81,7 @@ final class ArchiveListCommand extends BaseCommand {
         }
         out.println();
         files.lines().forEach(out::println);
-        catalogue.problems().forEach(note -> out.println("Note: " + note));
+        catalogue.notes().forEach(note -> out.println("Note: " + note));
     }
 
     /** Builds the JSON output. Times are in seconds since the Unix epoch. */
@@ -109,7 +109,7 @@ final class ArchiveListCommand extends BaseCommand {
         map.put("restorable", timeline.restorableRanges());
         map.put("divergedEpochs", catalogue.divergedEpochs(timeline.branch()));
         map.put("files", files);
-        map.put("problems", catalogue.problems());
+        map.put("problems", catalogue.notes());
         return map;
     }
 }

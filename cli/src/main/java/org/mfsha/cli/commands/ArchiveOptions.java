@@ -12,6 +12,7 @@ import org.mfsha.node.config.ConfigException;
 import org.mfsha.node.config.ConfigReader;
 import org.mfsha.node.config.MasterFiles;
 import org.mfsha.node.control.ExitStatus;
+import org.mfsha.node.storage.DataFormat;
 import picocli.CommandLine.Option;
 
 /**
@@ -71,6 +72,7 @@ final class ArchiveOptions {
             if (!Files.isDirectory(data)) {
                 throw new IOException("directory " + data + " does not exist; check DATA_PATH, or use --from");
             }
+            DataFormat.requireReadableNode(data);
             try (Closeable _ = new Archive(data.resolve("archive")).lockShared()) {
                 return action.apply(Catalogue.ofNode(data));
             }

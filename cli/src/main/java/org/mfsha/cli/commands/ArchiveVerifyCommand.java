@@ -25,7 +25,7 @@ final class ArchiveVerifyCommand extends BaseCommand {
 
     private int verify(Catalogue catalogue) throws IOException {
         List<Segment> files = catalogue.archived();
-        if (files.isEmpty() && catalogue.problems().isEmpty()) {
+        if (files.isEmpty() && catalogue.notes().isEmpty()) {
             throw new IOException("nothing was checked, because the archive has no files");
         }
         var progress = new Progress();
@@ -34,8 +34,8 @@ final class ArchiveVerifyCommand extends BaseCommand {
                     "reading",
                     FileReadTracker.byThisProcess(
                             files.stream().map(Segment::file).toList()));
-            int corrupt = catalogue.problems().size();
-            catalogue.problems().forEach(each -> progressBar.println("CORRUPT: " + each));
+            int corrupt = catalogue.notes().size();
+            catalogue.notes().forEach(each -> progressBar.println("CORRUPT: " + each));
             for (Segment each : files) {
                 try {
                     each.check();

@@ -54,7 +54,7 @@ final class RestoreCommand extends BaseCommand {
     }
 
     private int restore(Catalogue catalogue, MasterFiles master) throws IOException, InterruptedException {
-        catalogue.problems().forEach(note -> spec.commandLine().getErr().println("mfsha restore: note: " + note));
+        catalogue.notes().forEach(note -> spec.commandLine().getErr().println("mfsha restore: note: " + note));
         spec.commandLine().getErr().flush();
         var progress = new Progress();
         try (ProgressBar progressBar = ProgressBar.start(spec.commandLine(), progress::format)) {

@@ -80,7 +80,7 @@ final class RollbackCommand extends AgentCommand {
     private Api.Rollback confirmedRequest() throws CommandException {
         Api.RollbackPreview preview = agent.request(Api.ROLLBACK_PREVIEW, Api.EMPTY, TIMEOUT);
         Api.Rollback request = ArchiveOptions.ofNode(agent.configFile()).withCatalogue(catalogue -> {
-            catalogue.problems().forEach(problem -> print("Note: " + problem));
+            catalogue.notes().forEach(problem -> print("Note: " + problem));
             Timeline timeline = epochOption.timelineOf(catalogue);
             long version = options.target(this::print).resolve(timeline);
             if (timeline.checkpointFor(version).isEmpty()) {

@@ -52,6 +52,7 @@ import org.mfsha.node.installation.MasterProcess;
 import org.mfsha.node.installation.MasterProgram;
 import org.mfsha.node.installation.MemoryRequirement;
 import org.mfsha.node.installation.PendingAdoption;
+import org.mfsha.node.storage.DataFormat;
 import org.mfsha.node.workers.Failures;
 
 /**
@@ -109,6 +110,12 @@ public final class HostChecks {
     }
 
     private void collect() {
+        try {
+            DataFormat.requireReadableNode(config.local().dataPath());
+        } catch (IOException e) {
+            checks.add(new CheckFailed("this host", Failures.message(e)));
+            return; // The other checks would take the files of a newer format for damage.
+        }
         if (!"root".equals(System.getProperty("user.name"))) {
             checks.add(new CheckFailed(
                     "this host completely", "some checks require root privileges; run this command as root"));

@@ -39,6 +39,7 @@ import org.mfsha.node.key.KeyException;
 import org.mfsha.node.key.KeyFile;
 import org.mfsha.node.status.Problem;
 import org.mfsha.node.status.Severity;
+import org.mfsha.node.storage.DataFormat;
 import org.mfsha.node.storage.ProtectedPaths;
 import org.mfsha.node.storage.VoterStateFile;
 import org.mfsha.node.workers.Failures;
@@ -414,6 +415,7 @@ public final class HostSetup implements SetupHost {
     }
 
     private Set<Fact> facts() throws IOException {
+        DataFormat.requireReadableNode(data);
         Map<Fact, Boolean> facts = new EnumMap<>(Fact.class);
         facts.put(Fact.FIRST, first);
         facts.put(Fact.NO_SYSTEMD, !Programs.hasSystemd(file));

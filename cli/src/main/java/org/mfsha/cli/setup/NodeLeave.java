@@ -39,6 +39,7 @@ import org.mfsha.node.installation.PendingAdoption;
 import org.mfsha.node.status.Risk;
 import org.mfsha.node.status.RiskRule;
 import org.mfsha.node.status.Status;
+import org.mfsha.node.storage.DataFormat;
 import org.mfsha.node.storage.Dissolution;
 import org.mfsha.node.storage.InstanceLock;
 import org.mfsha.node.storage.Ownership;
@@ -121,8 +122,9 @@ public final class NodeLeave {
 
     /** Takes the same lock for the node with this DATA_PATH. The setup holds it too while it changes the host. */
     static Closeable excludeOtherRuns(Path data) throws IOException {
+        DataFormat.requireReadableNode(data);
         try {
-            InstanceLock lock = InstanceLock.acquire(data.resolve("leave"));
+            InstanceLock lock = InstanceLock.onDirectory(data.resolve("leave"));
             return lock::close;
         } catch (IOException e) {
             throw new IOException(

@@ -14,12 +14,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.node.archive.Archive;
 import org.mfsha.node.archive.ArchiveFixtures;
 import org.mfsha.node.archive.ReplicaDirScanner;
 import org.mfsha.node.control.ExitStatus;
 import org.mfsha.node.status.TestJson;
+import org.mfsha.node.storage.StoredData;
 
 /**
  * Tests the archive and restore commands without a running agent. Epoch 1 reached version 130, and epoch 2 continued
@@ -179,6 +182,36 @@ class ArchiveCommandsTest {
         assertThat(out.toString()).containsSubsequence("can be restored here is 160,", "can be restored here is 130,");
         assertThat(run("restore", "--latest", "--version", "5", "--into", "/nowhere"))
                 .isEqualTo(ExitStatus.USAGE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"format", "archive/format"})
+    void refusesNewerFormatWithoutChangeOrAdviceToDelete(String file) throws Exception {
+        Files.writeString(data.resolve(file), "2\n");
+        List<String> before = StoredData.snapshot(directory);
+
+        for (String command :
+                List.of("archive list", "archive verify", "restore --latest --into " + directory + "/new")) {
+            for (String source : List.of("", " --from " + data)) {
+                err.getBuffer().setLength(0);
+                assertThat(run((command + source).split(" "))).isEqualTo(ExitStatus.FAILED);
+                assertThat(err.toString())
+                        .contains("has format 2", "install the newer release")
+                        .doesNotContain("delete", "remove");
+            }
+        }
+
+        assertThat(StoredData.snapshot(directory)).isEqualTo(before);
+    }
+
+    @Test
+    void reportsFileWithUnknownName() throws Exception {
+        Path file = archive.read().segments().getLast().file();
+        Path renamed = Files.move(file, file.resolveSibling(file.getFileName() + ".1"));
+
+        assertThat(run("archive", "verify")).isEqualTo(ExitStatus.CORRUPT);
+
+        assertThat(out.toString()).contains(renamed + ": this name is unknown");
     }
 
     @Test

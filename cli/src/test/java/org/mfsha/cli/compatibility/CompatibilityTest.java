@@ -1,12 +1,14 @@
 package org.mfsha.cli.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.Base64;
@@ -14,45 +16,35 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.backup.verify.VerificationLog;
-import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.monitoring.http.Metrics;
 import org.mfsha.agent.network.crypto.DatagramSecurity;
 import org.mfsha.agent.network.crypto.DecryptResult;
 import org.mfsha.agent.network.crypto.KeyRing;
 import org.mfsha.agent.network.messages.MessageTypes;
-import org.mfsha.core.NodeId;
-import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.files.DurableFile;
-import org.mfsha.node.archive.Catalogue;
-import org.mfsha.node.archive.Segment;
 import org.mfsha.node.config.Config;
 import org.mfsha.node.config.ConfigReader;
 import org.mfsha.node.config.FakeHost;
 import org.mfsha.node.config.SettingsFile;
 import org.mfsha.node.config.SharedConfig;
+import org.mfsha.node.installation.Charts;
+import org.mfsha.node.installation.ExportAccounts;
 import org.mfsha.node.key.KeyFile;
 import org.mfsha.node.status.ProblemId;
 import org.mfsha.node.status.RecordJson;
 import org.mfsha.node.status.Status;
 import org.mfsha.node.status.TakeoverRecord;
-import org.mfsha.node.storage.Dissolution;
-import org.mfsha.node.storage.ElectionSettingsFile;
-import org.mfsha.node.storage.FinalPositionFile;
-import org.mfsha.node.storage.InSyncFile;
-import org.mfsha.node.storage.IncarnationNumber;
+import org.mfsha.node.status.Verification;
 import org.mfsha.node.storage.Maintenance;
-import org.mfsha.node.storage.VoterStateFile;
+import org.mfsha.node.storage.StoredData;
 
 /**
- * Checks the promises of docs/reference/platforms.md against the data in {@code
- * src/test/resources/previous-release}. Only a release replaces that data. Start a lab with {@code --layout PAIR}, and
- * set {@code MFSHA_LAB_HOME=/var/tmp/lab}, because the changelog contains the paths of the mounts. Write a file, apply
- * new exports, switch over twice, verify m2, put it into maintenance mode, and save the same files from m2. Write the
- * files that this does not produce with the classes that read them here.
+ * Checks the promises of docs/reference/platforms.md against the interfaces of the preceding release, in {@code
+ * src/test/resources/previous-release}. Only a release replaces those files: start a lab with {@code --layout PAIR},
+ * switch over twice, and save the same output from m2. {@link StoredData} has the files that are never replaced.
  */
 final class CompatibilityTest {
     /** Components that the preceding release declares as optional, but always sends. Their encoding is the same. */
@@ -68,26 +60,12 @@ final class CompatibilityTest {
         assertThat(config.warnings()).noneMatch(warning -> warning.message().contains("is ignored"));
     }
 
+    /** The tests named {@code Stored*} open the other files. */
     @Test
-    void readsDataDirectory(@TempDir Path data) throws Exception {
-        Path stored = release.resolve("data");
-        try (Stream<Path> files = Files.walk(stored)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, data.resolve(stored.relativize(file).toString()), StandardCopyOption.REPLACE_EXISTING);
-            }
-        }
-
-        assertThat(new VoterStateFile(data.resolve("voter-state"))
-                        .loadAtStartup(data)
-                        .promised())
-                .isEqualTo(3);
-        assertThat(new InSyncFile(data.resolve("in-sync")).load().nodes())
-                .extracting(NodeId::name)
-                .contains("m2");
-        assertThat(new ElectionSettingsFile(data.resolve("election-settings")).load())
-                .isPresent();
-        assertThat(Maintenance.open(data.resolve("maintenance"), "m2").blocker())
-                .isPresent();
+    void readsStoredSettingsAndReports(@TempDir Path directory) throws Exception {
+        Path data = StoredData.copy("0.7.0/standby", directory);
+        assertThat(Maintenance.in(data, "m2").blocker().orElseThrow())
+                .startsWith("in maintenance mode since 2027-01-05T15:16:43Z");
         assertThat(DurableFile.read(data.resolve("superseded-nodes"))).contains(List.of("old1", "old2"));
         assertThat(SharedConfig.decode(
                                 DurableFile.read(data.resolve("moosefs-config")).orElseThrow())
@@ -97,33 +75,20 @@ final class CompatibilityTest {
             String version = DurableFile.read(data.resolve(name)).orElseThrow().getFirst();
             assertThat(SharedConfig.generation(Long.parseLong(version))).isEqualTo(1);
         }
-        assertThat(new Dissolution(data).dissolvedBy()).contains("m1");
-        assertThat(new Dissolution(data).lastLeaderEpoch()).contains(2L);
-        assertThat(new FinalPositionFile(data).read()).contains(new Position(2, 18));
-        assertThat(IncarnationNumber.next(data)).isGreaterThan(1);
-        assertThat(TakeoverHistory.open(data).all()).hasSize(3);
         assertThat(VerificationLog.open(data.resolve("verifications.jsonl")).all())
-                .isNotEmpty();
+                .extracting(Verification::result, Verification::version)
+                .containsExactly(tuple(Verification.Result.EQUAL, 53L));
 
-        Catalogue catalogue = Catalogue.ofNode(data);
-        assertThat(catalogue.unarchivedReplicas()).isPositive();
-        assertRestorable(catalogue);
-    }
-
-    /** A site may need a backup of any age, so no release replaces this one. */
-    @Test
-    void readsOldestArchive() throws IOException {
-        assertRestorable(Catalogue.ofCopy(release.resolve("oldest-archive")));
-    }
-
-    private static void assertRestorable(Catalogue catalogue) throws IOException {
-        assertThat(catalogue.problems()).isEmpty();
-        assertThat(catalogue.archived()).isNotEmpty();
-        assertThat(catalogue.timelineEndingAt(Optional.empty()).restorableRanges())
-                .isNotEmpty();
-        for (Segment segment : catalogue.segments()) {
-            segment.check();
-        }
+        Path formerLeader = StoredData.copy("0.7.0/former-leader", directory);
+        List<String> accounts =
+                DurableFile.read(formerLeader.resolve("export-accounts")).orElseThrow();
+        assertThat(ExportAccounts.decode(accounts).ids())
+                .isEqualTo(Map.of(
+                        new ExportAccounts.Account(ExportAccounts.Kind.USER, "alice"), "1000:100",
+                        new ExportAccounts.Account(ExportAccounts.Kind.GROUP, "domain users"), "513"));
+        var charts = new ByteArrayOutputStream();
+        new Charts(formerLeader).copyTo(charts);
+        assertThat(charts.toString(StandardCharsets.US_ASCII)).isEqualTo("charts of mfsmaster\n");
     }
 
     @Test

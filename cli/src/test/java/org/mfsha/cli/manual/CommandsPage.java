@@ -73,6 +73,7 @@ public final class CommandsPage {
                         "`DATA_PATH`, which contains all state that mfsha writes; it is valid only for "
                                 + "this node and only in its current state, so do not copy it to another node or "
                                 + "restore it from a backup or snapshot")
+                .item("DATA_PATH/format", "the format number of the stored data; 1 if the file is missing")
                 .item(
                         "DATA_PATH/voter-state, in-sync, election-settings, session, peer-sessions, last-boot, "
                                 + "acknowledged",

@@ -54,16 +54,6 @@ final class SetupUndoTest {
         assertThat(edited).exists();
     }
 
-    /** The log stays on a host until {@code mfsha leave}, which may be many releases later. */
-    @Test
-    void readsLogOfTheFirstReleaseThatHadOne() throws IOException {
-        var log = new SetupLog(
-                Path.of(System.getProperty("mfsha.root"), "node/src/test/resources/previous-release/data"));
-
-        assertThat(log.subjects(SetupLog.Kind.DELAY)).containsExactly("/etc/mfs/mfschunkserver.cfg");
-        assertThat(log.subjects(SetupLog.Kind.DISABLED)).containsExactly("moosefs-master");
-    }
-
     @Test
     void removesOnlyAnAddressThatNothingNeeds() {
         assertThat(SetupUndo.reasonToKeep(false, false, false, false)).isEmpty();

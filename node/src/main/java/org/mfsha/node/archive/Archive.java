@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
@@ -25,6 +26,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.mfsha.linux.zstd.ZstdOutput;
 import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.node.storage.DataFormat;
 import org.mfsha.node.storage.FileTrees;
 import org.mfsha.node.storage.LineageText;
 
@@ -39,6 +41,21 @@ import org.mfsha.node.storage.LineageText;
 public record Archive(Path root, CompressionThrottle throttle) {
     private static final String UNFINISHED = "unfinished";
     private static final String LINEAGE = "lineage";
+    private static final String LOCK = "lock";
+
+    /** The suffix with which {@link DurableFile} writes a file before renaming it. */
+    private static final String TEMPORARY = ".new";
+
+    /** The hard link to the checkpoint that the agent is archiving. */
+    public static final String PINNED_CHECKPOINT = "pinned-checkpoint";
+
+    /** Matches the name {@code NAME-TIME-LABEL} of a quarantined directory. */
+    public static final String QUARANTINED_NAME = ".+-[0-9]{8}-[0-9]{6}-[a-z-]+";
+
+    /** The entries of the root that hold no metadata. The root may be a mount point. */
+    private static final Set<String> OTHER_ENTRIES =
+            Set.of(UNFINISHED, LOCK, PINNED_CHECKPOINT, DataFormat.FILE, DataFormat.FILE + TEMPORARY, "lost+found");
+
     private static final Pattern EPOCH = Pattern.compile("epoch-([0-9]{1,18})-([0-9]{1,20})");
 
     /**
@@ -72,20 +89,23 @@ public record Archive(Path root, CompressionThrottle throttle) {
         Path write(OutputStream out) throws IOException;
     }
 
-    /** Lists the contents of the archive without modifying it. A missing directory is treated as an empty archive. */
+    /**
+     * Lists the contents of the archive without modifying it. A missing directory is treated as an empty archive.
+     *
+     * @throws IOException also if the archive has a newer {@link DataFormat}
+     */
     public Catalogue read() throws IOException {
+        DataFormat.requireReadable(root);
         List<Segment> segments = new ArrayList<>();
         List<Branch> branches = new ArrayList<>();
         List<String> problems = new ArrayList<>();
+        List<Path> unknown = new ArrayList<>();
         for (Path directory : list(root)) {
             Matcher name = EPOCH.matcher(directory.getFileName().toString());
             if (name.matches() && new BigInteger(name.group(2)).bitLength() <= Long.SIZE) {
                 long epoch = Long.parseLong(name.group(1));
                 long metadataId = Long.parseUnsignedLong(name.group(2));
-                list(directory).stream()
-                        .flatMap(file -> Segment.fromFileName(metadataId, epoch, file).stream())
-                        .sorted(Comparator.comparing(segment -> !segment.isCheckpoint())) // Checkpoints first.
-                        .forEach(segments::add);
+                segments.addAll(segmentsIn(directory, metadataId, epoch, unknown));
                 Path lineage = directory.resolve(LINEAGE);
                 try {
                     List<String> lines =
@@ -95,9 +115,30 @@ public record Archive(Path root, CompressionThrottle throttle) {
                     problems.add(e.getMessage() + "; the lineage of epoch " + epoch
                             + " can only be derived from later epochs");
                 }
+            } else if (!isOtherKnownEntry(directory.getFileName().toString())) {
+                unknown.add(directory);
             }
         }
-        return new Catalogue(root, segments, branches, problems);
+        return new Catalogue(root, segments, branches, problems, unknown);
+    }
+
+    /** Returns the segments of an epoch, checkpoints first, and adds the directory's unknown entries to a list. */
+    private static List<Segment> segmentsIn(Path directory, long metadataId, long epoch, List<Path> unknown)
+            throws IOException {
+        List<Segment> segments = new ArrayList<>();
+        for (Path file : list(directory)) {
+            Optional<Segment> segment = Segment.fromFileName(metadataId, epoch, file);
+            segment.ifPresent(segments::add);
+            if (segment.isEmpty() && !file.endsWith(LINEAGE) && !file.endsWith(LINEAGE + TEMPORARY)) {
+                unknown.add(file);
+            }
+        }
+        segments.sort(Comparator.comparing(segment -> !segment.isCheckpoint()));
+        return segments;
+    }
+
+    private static boolean isOtherKnownEntry(String name) {
+        return OTHER_ENTRIES.contains(name) || name.matches(QUARANTINED_NAME);
     }
 
     /**
@@ -173,7 +214,8 @@ public record Archive(Path root, CompressionThrottle throttle) {
     }
 
     private void write(ContentWriter content) throws IOException {
-        Path unfinished = Files.createDirectories(root).resolve(UNFINISHED);
+        DataFormat.record(Files.createDirectories(root));
+        Path unfinished = root.resolve(UNFINISHED);
         FileTrees.delete(unfinished);
         try {
             var target = new AtomicReference<Path>();
@@ -229,7 +271,8 @@ public record Archive(Path root, CompressionThrottle throttle) {
     }
 
     private FileChannel lockFile() throws IOException {
-        return DurableFile.openOrCreate(Files.createDirectories(root).resolve("lock"));
+        DataFormat.requireReadable(root);
+        return DurableFile.openOrCreate(Files.createDirectories(root).resolve(LOCK));
     }
 
     /** Atomically removes a file or directory from the archive. */
@@ -243,7 +286,8 @@ public record Archive(Path root, CompressionThrottle throttle) {
     /** Deletes the epoch directories that contain only a lineage file. */
     public void removeEmpty() throws IOException {
         for (Path directory : list(root)) {
-            if (list(directory).equals(List.of(directory.resolve(LINEAGE)))) {
+            if (EPOCH.matcher(directory.getFileName().toString()).matches()
+                    && list(directory).equals(List.of(directory.resolve(LINEAGE)))) {
                 remove(directory);
             }
         }

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
+import org.mfsha.node.storage.DataFormat;
 import org.mfsha.node.storage.LeaderLogFiles;
 import org.mfsha.node.storage.QuarantineMarker;
 import org.mfsha.node.storage.ReplicaContents;
@@ -23,14 +24,27 @@ import org.mfsha.node.storage.progress.FileReadTracker;
  * @param segments the archived segments, followed by those not yet archived
  * @param branches the known branches, each with the most recent part of its lineage
  * @param problems a message for each file or directory that could not be used
+ * @param unknown the entries of the archive whose names this release does not understand; they are never changed
  */
-public record Catalogue(Path root, List<Segment> segments, List<Branch> branches, List<String> problems) {
+public record Catalogue(
+        Path root, List<Segment> segments, List<Branch> branches, List<String> problems, List<Path> unknown) {
     private static final String RETIRED_REPLICA_NAME = ".+-[0-9]{8}-[0-9]{6}-(replaced|unused)";
 
     public Catalogue {
         segments = List.copyOf(segments);
         branches = List.copyOf(branches);
         problems = List.copyOf(problems);
+        unknown = List.copyOf(unknown);
+    }
+
+    /** Returns the problems, and a message for each unknown entry. */
+    public List<String> notes() {
+        return Stream.concat(
+                        problems.stream(),
+                        unknown.stream()
+                                .map(entry -> entry + ": this name is unknown, so the file is not used; give it its"
+                                        + " original name, or move it out of the archive"))
+                .toList();
     }
 
     /**
@@ -50,6 +64,7 @@ public record Catalogue(Path root, List<Segment> segments, List<Branch> branches
     }
 
     private static Catalogue ofNode(Path dataPath, boolean readsEntries) throws IOException {
+        DataFormat.requireReadable(dataPath);
         Catalogue archive = new Archive(dataPath.resolve("archive")).read();
         List<Segment> segments = new ArrayList<>(archive.segments());
         List<Branch> branches = new ArrayList<>(archive.branches());
@@ -76,7 +91,7 @@ public record Catalogue(Path root, List<Segment> segments, List<Branch> branches
                 problems.add(e.getMessage() + "; ignoring replica " + replicaDir);
             }
         }
-        return new Catalogue(archive.root(), segments, branches, problems);
+        return new Catalogue(archive.root(), segments, branches, problems, archive.unknown());
     }
 
     /** Each restart of the agent or of the unmanaged mfsmaster leaves such a replica, which is no sign of damage. */
@@ -108,6 +123,7 @@ public record Catalogue(Path root, List<Segment> segments, List<Branch> branches
      * @throws IOException if the directory is not an archive
      */
     public static Catalogue ofCopy(Path directory) throws IOException {
+        DataFormat.requireReadable(directory);
         Path nested = directory.resolve("archive"); // The operator may have copied the whole DATA_PATH.
         Catalogue copy = new Archive(Files.isDirectory(nested) ? nested : directory).read();
         if (copy.segments().isEmpty() && copy.problems().isEmpty()) {

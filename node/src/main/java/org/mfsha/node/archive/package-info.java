@@ -7,6 +7,7 @@
  *     changelog-FIRST-NEXT-FROM-TO-REPLICA.zst  changelog entries from FIRST to NEXT (exclusive)
  *     lineage                                  the epochs up to and including this one
  * DATA_PATH/archive/NAME-TIME-LABEL/           quarantined: archived and deleted, or compressed and retained
+ * DATA_PATH/archive/format                     the format number; see {@code DataFormat}
  * DATA_PATH/archive/unfinished                 the file that is being written or deleted
  * DATA_PATH/archive/lock                       locked by readers to prevent deletion while they read
  * </pre>

@@ -13,6 +13,7 @@ import org.mfsha.node.installation.ConfigStore;
 import org.mfsha.node.installation.MasterProgram;
 import org.mfsha.node.key.KeyException;
 import org.mfsha.node.key.KeyFile;
+import org.mfsha.node.storage.DataFormat;
 import org.mfsha.node.storage.ElectionSettings;
 import org.mfsha.node.storage.ElectionSettingsFile;
 import org.mfsha.node.storage.IncarnationNumber;
@@ -44,6 +45,10 @@ public final class StartCheck {
     /** Returns a message for each condition. Runs programs, and can block on the disk or on a directory service. */
     public static List<String> blockers(Config config) {
         var check = new StartCheck(config);
+        check.attempt(() -> DataFormat.requireReadableNode(check.dataPath));
+        if (!check.blockers.isEmpty()) {
+            return List.copyOf(check.blockers); // The other steps would take the files of a newer format for damage.
+        }
         check.checkNode();
         if (config.cluster().self().kind().hasReplica()) {
             check.checkCandidate();

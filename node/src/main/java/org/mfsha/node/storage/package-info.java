@@ -1,6 +1,7 @@
 /**
  * Manages a node's persistent state: the voter state, the replicas of the metadata, and the lineage of each replica.
  * <pre>
+ * DATA_PATH/format              the format number of all of this; see DataFormat
  * DATA_PATH/voter-state         this node's promised and accepted epochs; fsynced before it replies
  * DATA_PATH/election-settings   the election settings that this node last used
  * DATA_PATH/session             the incarnation number of the current agent process

@@ -48,7 +48,7 @@ public final class ArchiveFixtures {
     /** Returns a catalogue with one branch and no problems. */
     public static Catalogue catalogue(Lineage lineage, Segment... segments) {
         return new Catalogue(
-                Path.of("archive"), List.of(segments), List.of(new Branch(METADATA_ID, lineage)), List.of());
+                Path.of("archive"), List.of(segments), List.of(new Branch(METADATA_ID, lineage)), List.of(), List.of());
     }
 
     /** Writes a replica directory with a checkpoint, a changelog and a lineage file. */

@@ -88,7 +88,7 @@ class ArchiveTest {
         assertThat(archive.read().segments()).hasSize(1);
         assertThat(archive.importReplica(replica)).isTrue();
 
-        assertThat(fileNames()).hasSize(3).doesNotContain("unfinished");
+        assertThat(fileNames()).hasSize(4).doesNotContain("unfinished");
     }
 
     @Test
@@ -99,7 +99,7 @@ class ArchiveTest {
         assertThat(archive.read().segments()).isEmpty();
         assertThat(archive.importReplica(replica)).isTrue();
 
-        assertThat(fileNames()).hasSize(3);
+        assertThat(fileNames()).hasSize(4);
     }
 
     @Test
@@ -109,7 +109,7 @@ class ArchiveTest {
         assertThatThrownBy(() -> archive.add(beyondEnd, replica.branch()))
                 .hasMessageContaining("changelog entry 2000 is missing");
 
-        assertThat(fileNames()).isEmpty();
+        assertThat(fileNames()).containsExactly("format");
     }
 
     @Test
@@ -179,7 +179,7 @@ class ArchiveTest {
         }
         archive.removeEmpty();
 
-        assertThat(archive.root()).isEmptyDirectory();
+        assertThat(Archive.list(archive.root())).containsExactly(archive.root().resolve("format"));
     }
 
     @Test

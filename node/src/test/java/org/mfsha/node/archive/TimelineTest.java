@@ -204,7 +204,7 @@ class TimelineTest {
     }
 
     private static Catalogue catalogue(List<Branch> branches, Segment... segments) {
-        return new Catalogue(Path.of("archive"), List.of(segments), branches, List.of());
+        return new Catalogue(Path.of("archive"), List.of(segments), branches, List.of(), List.of());
     }
 
     private static Segment checkpoint(long epoch, long version) {

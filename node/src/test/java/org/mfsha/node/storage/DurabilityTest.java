@@ -24,7 +24,8 @@ final class DurabilityTest {
         assertThat(DiskTrace.of(() ->
                                 InstanceLock.acquire(root.resolve("lib/mfsha")).close())
                         .synced())
-                .containsExactly(root, root.resolve("lib"));
+                .containsExactly(
+                        root, root.resolve("lib"), root.resolve("lib/mfsha/format.new"), root.resolve("lib/mfsha"));
     }
 
     @Test

@@ -168,7 +168,7 @@ public final class ArchiveService implements AutoCloseable {
 
     /** Runs the archiving and pruning that is due. Failures are reported through {@link #problems()}. */
     void poll() {
-        Path pinned = archive.root().resolve("pinned-checkpoint");
+        Path pinned = archive.root().resolve(Archive.PINNED_CHECKPOINT);
         Optional<ActiveFiles> active = Optional.empty();
         try {
             Files.deleteIfExists(pinned);
@@ -239,7 +239,7 @@ public final class ArchiveService implements AutoCloseable {
                 active.changelogs().stream().map(ChangelogFile::file).toList());
         status = Optional.of(new ArchiveStatus(catalogue.archived().size(), catalogue.archivedBytes(), clock.millis()));
         return Stream.concat(
-                        catalogue.problems().stream()
+                        catalogue.notes().stream()
                                 .map(damage -> ProblemId.ARCHIVE_FAILED.local(damage, "run `mfsha archive verify`")),
                         prunerProblems.stream())
                 .toList();

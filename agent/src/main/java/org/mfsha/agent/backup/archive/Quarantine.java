@@ -31,7 +31,6 @@ import org.mfsha.node.workers.Failures;
  */
 final class Quarantine {
     private static final Logger LOG = System.getLogger(Quarantine.class.getName());
-    private static final String DIRECTORY_NAME = ".+-[0-9]{8}-[0-9]{6}-[a-z-]+";
     private static final String RETAINED_MARKER = "mfsha.retained";
     private static final String LOST_CHANGES_PREFIX = "lost-changes ";
 
@@ -85,7 +84,7 @@ final class Quarantine {
     private List<Path> unprocessed() throws IOException {
         List<Path> unprocessed = new ArrayList<>();
         for (Path quarantined : Archive.list(archive.root())) {
-            if (quarantined.getFileName().toString().matches(DIRECTORY_NAME)
+            if (quarantined.getFileName().toString().matches(Archive.QUARANTINED_NAME)
                     && Files.isDirectory(quarantined, LinkOption.NOFOLLOW_LINKS)
                     && !isRetained(quarantined)) {
                 try {
