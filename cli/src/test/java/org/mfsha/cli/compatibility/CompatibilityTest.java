@@ -67,8 +67,7 @@ final class CompatibilityTest {
         assertThat(Maintenance.in(data, "m2").blocker().orElseThrow())
                 .startsWith("in maintenance mode since 2027-01-05T15:16:43Z");
         assertThat(DurableFile.read(data.resolve("superseded-nodes"))).contains(List.of("old1", "old2"));
-        assertThat(SharedConfig.decode(
-                                DurableFile.read(data.resolve("moosefs-config")).orElseThrow())
+        assertThat(SharedConfig.decode(DurableFile.read(data.resolve("moosefs-config")).orElseThrow())
                         .text(SettingsFile.EXPORTS))
                 .isEqualTo("* / rw\n");
         for (String name : List.of("moosefs-config-version", "settings-version")) {
@@ -80,8 +79,12 @@ final class CompatibilityTest {
                 .containsExactly(tuple(Verification.Result.EQUAL, 53L));
 
         Path formerLeader = StoredData.copy("0.7.0/former-leader", directory);
+<<<<<<< Updated upstream
         List<String> accounts =
                 DurableFile.read(formerLeader.resolve("export-accounts")).orElseThrow();
+=======
+        List<String> accounts = DurableFile.read(formerLeader.resolve("export-accounts")).orElseThrow();
+>>>>>>> Stashed changes
         assertThat(ExportAccounts.decode(accounts).ids())
                 .isEqualTo(Map.of(
                         new ExportAccounts.Account(ExportAccounts.Kind.USER, "alice"), "1000:100",
