@@ -45,7 +45,6 @@ import org.mfsha.agent.standby.upkeep.InterposerRepair;
 import org.mfsha.agent.standby.upkeep.RealSizeRefresher;
 import org.mfsha.agent.standby.upkeep.ReloadLimit;
 import org.mfsha.agent.standby.upkeep.SessionListPoller;
-import org.mfsha.agent.takeover.AbsentMountsTransfer;
 import org.mfsha.agent.takeover.ReservationTransfer;
 import org.mfsha.agent.takeover.Takeover;
 import org.mfsha.agent.vip.MasterFirewall;
@@ -70,6 +69,7 @@ import org.mfsha.node.status.ProblemRegistry;
 import org.mfsha.node.status.RecoveryStatus;
 import org.mfsha.node.storage.AcknowledgedPositionFile;
 import org.mfsha.node.storage.ColdStartMarker;
+import org.mfsha.node.storage.FinalDrainFile;
 import org.mfsha.node.storage.FinalPositionFile;
 import org.mfsha.node.storage.RejectedEntries;
 import org.mfsha.node.storage.ReplicaContents;
@@ -105,13 +105,14 @@ public final class ReplicaController
     private final ReplyRecords replyRecords;
     private final ClusterState cluster;
     private final EventQueue events;
-    private final CountDownLatch failed;
+
     private final ReplicaLifecycle lifecycle;
     private final ReplicaThread thread;
     private final StandbyController standbyController;
     private final LeaderController leaderController;
     private final Takeover takeover;
     private final Rollback rollback;
+    private final FinalDrainFile drains;
     private final ReplicaReport report;
     private final InterposerRepair interposerRepair;
 
@@ -144,10 +145,11 @@ public final class ReplicaController
         this.unmanagedMaster = host.unmanagedMaster();
         this.cluster = cluster;
         this.events = events;
-        this.failed = failed;
+
         Path dataPath = config.local().dataPath();
         this.lifecycle = new ReplicaLifecycle(
                 cluster.peers(), ColdStartMarker.open(dataPath), new AcknowledgedPositionFile(dataPath));
+        this.drains = new FinalDrainFile(dataPath);
         this.thread = new ReplicaThread(failed::countDown);
         var readiness = new StandbyReadiness(cluster.peers(), () -> {
             List<Condition> found = new ArrayList<>(hostConditions.get());
@@ -214,6 +216,11 @@ public final class ReplicaController
         return downloadLimit;
     }
 
+    /** Returns the final drain of the last leader that was stopped, which is evidence for a takeover. */
+    public FinalDrainFile drains() {
+        return drains;
+    }
+
     /** Returns the executor of {@code mfsha rollback}. */
     public Rollback rollback() {
         return rollback;
@@ -277,16 +284,36 @@ public final class ReplicaController
             throw new IOException("could not read the newest replica within " + SCAN_TIMEOUT_MINUTES + " minutes");
         }
         thread.repeat(CHECK_INTERVAL, "run the periodic replica check", standbyController::check);
-        var formats = new FormatExaminer(launcher, cluster.members(), cluster.peers());
-        Workers.startPeriodic("metadata-format", CHECK_INTERVAL, failed, formats::examineIfNeeded);
-        Workers.startPeriodic("self-test", CHECK_INTERVAL, failed, interposerRepair::attempt);
-        Workers.startPeriodic("absent-mounts", AbsentMountsTransfer.INTERVAL, failed, () -> {
+    }
+
+    /** Returns the task that finds out which metadata format this host's mfsmaster writes. */
+    public Workers.PeriodicTask formatCheck() {
+        return new FormatExaminer(launcher, cluster.members(), cluster.peers())::examineIfNeeded;
+    }
+
+    /** Returns the task that repeats a self-test of the interposer that has not passed. */
+    public Workers.PeriodicTask selfTest() {
+        return interposerRepair::attempt;
+    }
+
+    /** Returns the task that keeps the copy of the leader's absent mounts current. */
+    public Workers.PeriodicTask absentMountsCopy() {
+        return () -> {
             takeover.absentMounts().refresh();
             return true; // With a backoff, the copy would be too old after the next takeover.
-        });
-        new SessionListPoller(config).start("session-list", lifecycle, failed);
-        new RealSizeRefresher(lifecycle, cluster.history(), cluster.view(), launcher.saveRequest(), unmanagedMaster)
-                .start("real-sizes", lifecycle, failed);
+        };
+    }
+
+    /** Returns the task of a {@link SessionListPoller}. */
+    public Workers.PeriodicTask sessionListPoll() {
+        return new SessionListPoller(config).whileHot(lifecycle);
+    }
+
+    /** Returns the task of a {@link RealSizeRefresher}. */
+    public Workers.PeriodicTask realSizeRefresh() {
+        return new RealSizeRefresher(
+                        lifecycle, cluster.history(), cluster.view(), launcher.saveRequest(), unmanagedMaster)
+                .whileHot(lifecycle);
     }
 
     /** Sets the initial state from the newest replica directory that the agent found at startup. */

@@ -8,6 +8,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledExecutorService;
 import org.mfsha.agent.cluster.LastServedFile;
 import org.mfsha.agent.monitoring.readiness.ReadinessMonitor;
+import org.mfsha.agent.role.ReplicaController;
+import org.mfsha.agent.standby.upkeep.HotStandbyTask;
+import org.mfsha.agent.takeover.AbsentMountsTransfer;
 import org.mfsha.node.workers.Workers;
 
 /**
@@ -43,7 +46,7 @@ final class AgentTasks {
             table.atStart("clean-verifications", candidate.verifier::deleteStaleWorkDirs);
             table.atStart("first-charts", candidate.charts::update); // The first standby may take over at once.
             table.service("outdated-files", candidate.outdatedFiles::start, candidate.outdatedFiles::close);
-            table.service("replica", candidate.replica::start, candidate.replica::close);
+            addReplica(table, candidate.replica);
             table.service("verify", candidate.verifyService::start, candidate.verifyService::close);
             table.service("archive", candidate.archiveService::start, candidate.archiveService::close);
         });
@@ -105,5 +108,15 @@ final class AgentTasks {
                         cluster.stepDown().disk(), failed));
         table.atStart("sighup", () -> SighupHandler.install(agent.operations::reloadOnSignal));
         return table;
+    }
+
+    /** Adds the rows of a replica. The first one returns when the local log position is known. */
+    static void addReplica(TaskTable table, ReplicaController replica) {
+        table.service("replica", replica::start, replica::close);
+        table.periodic("metadata-format", SECOND, replica.formatCheck());
+        table.periodic("self-test", SECOND, replica.selfTest());
+        table.periodic("absent-mounts", AbsentMountsTransfer.INTERVAL, replica.absentMountsCopy());
+        table.periodic("session-list", HotStandbyTask.INTERVAL, replica.sessionListPoll());
+        table.periodic("real-sizes", HotStandbyTask.INTERVAL, replica.realSizeRefresh());
     }
 }

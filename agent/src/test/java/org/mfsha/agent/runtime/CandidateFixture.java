@@ -207,7 +207,9 @@ final class CandidateFixture implements AutoCloseable {
                 new TakeoverTimer(Duration.ZERO),
                 _ -> {});
         Thread.ofPlatform().daemon().name("fake-metalogger-port").start(this::replyToBarriers);
-        replica.start();
+        var tasks = new TaskTable(cluster.failed());
+        AgentTasks.addReplica(tasks, replica);
+        tasks.start();
         awaitStandby();
     }
 

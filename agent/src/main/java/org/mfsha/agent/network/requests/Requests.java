@@ -14,6 +14,7 @@ import org.mfsha.moosefs.recovery.AbsentMounts;
 import org.mfsha.moosefs.wire.AppendReservations;
 import org.mfsha.node.config.SharedConfig;
 import org.mfsha.node.status.NodeReport;
+import org.mfsha.node.storage.FinalDrain;
 
 /** Lists all requests between agents, with the records of their bodies and replies. */
 public final class Requests {
@@ -84,6 +85,18 @@ public final class Requests {
     public static final RequestType<Settings, Changes> VALIDATE_SETTINGS =
             new RequestType<>("validate-settings", Settings.class, Changes.class);
 
+    /** Makes a candidate store the final drain of a leader that is stopping. */
+    public static final RequestType<FinalDrain, Empty> STORE_DRAIN =
+            new RequestType<>("store-drain", FinalDrain.class, Empty.class);
+
+    /** Makes a candidate's agent exit when the leader has stopped, for {@code mfsha shutdown}. */
+    public static final RequestType<SiteStop, Empty> STOP_WITH_SITE =
+            new RequestType<>("stop-with-site", SiteStop.class, Empty.class);
+
+    /** Makes a node change a key in its {@code mfsha.cfg}, and reload that file. */
+    public static final RequestType<SettingChange, Empty> CHANGE_SETTING =
+            new RequestType<>("change-setting", SettingChange.class, Empty.class);
+
     /** All of the above. */
     public static final List<RequestType<?, ?>> ALL = List.of(
             REPORT,
@@ -100,6 +113,9 @@ public final class Requests {
             PROBE_HOST,
             MERGE_EVICTIONS,
             FETCH_CONFIG,
+            STORE_DRAIN,
+            STOP_WITH_SITE,
+            CHANGE_SETTING,
             VALIDATE_CONFIG,
             INSTALL_CONFIG,
             VALIDATE_SETTINGS);
@@ -185,4 +201,10 @@ public final class Requests {
 
     /** Describes the changes that a configuration would make on a node, for the operator. */
     public record Changes(List<String> lines) {}
+
+    /** A request to stop. A dry run only shows that the agent would accept it. */
+    public record SiteStop(boolean dryRun) {}
+
+    /** A new value for a key; empty to unset it. A dry run only validates it. */
+    public record SettingChange(String key, String value, boolean dryRun) {}
 }

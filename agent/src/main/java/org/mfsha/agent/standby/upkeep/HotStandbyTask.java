@@ -2,7 +2,6 @@ package org.mfsha.agent.standby.upkeep;
 
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.standby.state.ReplicaLifecycle;
 import org.mfsha.node.workers.Workers;
@@ -14,14 +13,14 @@ public interface HotStandbyTask {
     /** Runs the task once. It may block, because each task has its own thread. */
     void run(Standby standby) throws InterruptedException;
 
-    /** Repeats the task until the agent fails. */
-    default void start(String name, ReplicaLifecycle lifecycle, CountDownLatch failed) {
-        Workers.startPeriodic(name, INTERVAL, failed, () -> {
+    /** Returns a task that runs this one whenever there is a hot standby. */
+    default Workers.PeriodicTask whileHot(ReplicaLifecycle lifecycle) {
+        return () -> {
             Optional<Standby> standby = lifecycle.state().ifHot();
             if (standby.isPresent()) {
                 run(standby.get());
             }
             return true;
-        });
+        };
     }
 }
