@@ -218,8 +218,8 @@ final class StatusCollector {
                 localNode
                         .candidate()
                         .flatMap(candidate -> candidate.replica.report().meanReplyWaitMicros()),
-                Optional.of(view.protection().fallbacks()),
-                Optional.of(view.protection().unprotected().toMillis()),
+                view.protection().fallbacks(),
+                view.protection().unprotected().toMillis(),
                 leader.flatMap(this::modeOf).map(SynchronousStandbys.Mode.STRICT::equals)));
     }
 

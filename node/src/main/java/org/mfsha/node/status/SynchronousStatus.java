@@ -21,8 +21,8 @@ public record SynchronousStatus(
         List<String> standbys,
         Instant since,
         Optional<Long> waitMicros,
-        Optional<Long> fallbacks,
-        Optional<Long> unprotectedMillis,
+        long fallbacks,
+        long unprotectedMillis,
         Optional<Boolean> strict) {
     public SynchronousStatus {
         standbys = List.copyOf(standbys);

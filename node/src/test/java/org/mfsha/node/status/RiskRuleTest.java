@@ -364,10 +364,7 @@ final class RiskRuleTest {
     void settingOfLeaderCountsInsteadOfLocalOne(boolean leaderIsStrict, boolean configured, Risk.Kind expected) {
         var synchronous = new SynchronousStatus(
                 List.of("m2"),
-                Instant.EPOCH,
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
+                Instant.EPOCH, Optional.empty(), 0, 0,
                 Optional.of(leaderIsStrict));
         Status status = RiskExamples.with(status("m2", HEALTHY), "synchronous", RecordJson.toMap(synchronous));
 

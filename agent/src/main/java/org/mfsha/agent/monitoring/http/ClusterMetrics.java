@@ -91,13 +91,13 @@ final class ClusterMetrics {
             Metric.counters(
                     "mfsha_synchronous_fallbacks_total",
                     "Times that this node, as the leader, lost its last synchronous standby and continued without one.",
-                    snapshot -> snapshot.status().synchronous().flatMap(SynchronousStatus::fallbacks).stream()
+                    snapshot -> snapshot.status().synchronous().map(SynchronousStatus::fallbacks).stream()
                             .map(count -> Sample.of(count))
                             .toList()),
             Metric.counters(
                     "mfsha_unprotected_seconds_total",
                     "Time for which this node has served without a synchronous standby although SYNCHRONOUS is on.",
-                    snapshot -> snapshot.status().synchronous().flatMap(SynchronousStatus::unprotectedMillis).stream()
+                    snapshot -> snapshot.status().synchronous().map(SynchronousStatus::unprotectedMillis).stream()
                             .map(millis -> Sample.of(millis / Metrics.MILLIS_PER_SECOND))
                             .toList()),
             gauges(
