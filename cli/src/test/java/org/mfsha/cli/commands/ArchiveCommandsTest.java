@@ -190,12 +190,8 @@ class ArchiveCommandsTest {
         Files.writeString(data.resolve(file), "2\n");
         List<String> before = StoredData.snapshot(directory);
 
-<<<<<<< Updated upstream
         for (String command :
                 List.of("archive list", "archive verify", "restore --latest --into " + directory + "/new")) {
-=======
-        for (String command : List.of("archive list", "archive verify", "restore --latest --into " + directory + "/new")) {
->>>>>>> Stashed changes
             for (String source : List.of("", " --from " + data)) {
                 err.getBuffer().setLength(0);
                 assertThat(run((command + source).split(" "))).isEqualTo(ExitStatus.FAILED);

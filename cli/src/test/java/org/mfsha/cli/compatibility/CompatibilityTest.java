@@ -79,12 +79,8 @@ final class CompatibilityTest {
                 .containsExactly(tuple(Verification.Result.EQUAL, 53L));
 
         Path formerLeader = StoredData.copy("0.7.0/former-leader", directory);
-<<<<<<< Updated upstream
         List<String> accounts =
                 DurableFile.read(formerLeader.resolve("export-accounts")).orElseThrow();
-=======
-        List<String> accounts = DurableFile.read(formerLeader.resolve("export-accounts")).orElseThrow();
->>>>>>> Stashed changes
         assertThat(ExportAccounts.decode(accounts).ids())
                 .isEqualTo(Map.of(
                         new ExportAccounts.Account(ExportAccounts.Kind.USER, "alice"), "1000:100",

@@ -110,12 +110,8 @@ final class LeaveRulesTest {
     @Test
     void onlyForceIgnoresUnreadableFiles() throws IOException {
         Catalogue intact = catalogue(lineage(10), segment(1, 10, 10), segment(1, 10, 20));
-<<<<<<< Updated upstream
         var damaged =
                 new Catalogue(intact.root(), intact.segments(), intact.branches(), List.of("replica 7"), List.of());
-=======
-        var damaged = new Catalogue(intact.root(), intact.segments(), intact.branches(), List.of("replica 7"), List.of());
->>>>>>> Stashed changes
 
         assertThatThrownBy(() -> MASTER.source(damaged)).hasMessageContainingAll("replica 7", "position 1:20");
         assertThat(FORCED.source(damaged).version()).isEqualTo(20);

@@ -26,12 +26,8 @@ import org.mfsha.node.storage.progress.FileReadTracker;
  * @param problems a message for each file or directory that could not be used
  * @param unknown the entries of the archive whose names this release does not understand; they are never changed
  */
-<<<<<<< Updated upstream
 public record Catalogue(
         Path root, List<Segment> segments, List<Branch> branches, List<String> problems, List<Path> unknown) {
-=======
-public record Catalogue(Path root, List<Segment> segments, List<Branch> branches, List<String> problems, List<Path> unknown) {
->>>>>>> Stashed changes
     private static final String RETIRED_REPLICA_NAME = ".+-[0-9]{8}-[0-9]{6}-(replaced|unused)";
 
     public Catalogue {
