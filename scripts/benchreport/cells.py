@@ -3,13 +3,15 @@ import json
 import re
 from statistics import median
 
+from . import waits
+
 NUMBER = (int, float)
 # A shape is a type, a set of allowed values, [shape of each element], or {required key or str for all keys: shape}.
 RECORD = {
     "cell": str,
     "kind": {
         "stall", "demo", "overhead", "sizes", "losses", "registration", "converged", "protection", "retry-errors",
-        "site", "fault", "applications", "large", "limit", "delayed-overhead", "reading", "late", "dead-host",
+        "site", "waits", "applications", "large", "limit", "delayed-overhead", "reading", "late", "dead-host",
     },
     "series": int, "trial": int, "planned": int,
     "commit": str, "product": str, "machine": {"processors": str}, "versions": dict, "parameters": dict,
@@ -42,7 +44,7 @@ RESULTS = {
     "protection": {"measured": {str: NUMBER}},
     "retry-errors": {"crashes": [CRASH]},
     "site": {"rounds": [SITE_ROUND]},
-    "fault": {"rounds": [SITE_ROUND]},
+    "waits": {"fault": set(waits.FAULTS), "slowest_ms": dict.fromkeys(waits.CALLS, int), "unfinished": list, "errors": dict},
     "applications": {"entries": int, "turns_ms": [{"plain": PROGRAMS, "mfsha": PROGRAMS}]},
     "reading": {"entries": int, "turns_ms": [{"plain": READERS, "mfsha": READERS}]},
     "losses": {"records": [{"record": {"takeover", "recheck", "failure"}}]},
@@ -50,7 +52,7 @@ RESULTS = {
 PARAMETERS = {
     "stall": {"tool": str, "fault": str, "files": int, "chunkservers": int, "mounts": int},
     "sizes": {"files": int}, "retry-errors": {"jobs": int}, "large": {"mounts": int},
-    "site": {"system": {"mfsha", "plain"}}, "fault": {"system": {"mfsha"}},
+    "site": {"system": {"mfsha", "plain"}}, "waits": {"tool": set(waits.TOOLS), "layout": set(waits.LAYOUTS), "files": int},
 }
 DEMO_EXCERPT = re.compile(r"^(Creating a cluster.*?)^== return.*^(step .*^agent on [^\n]*\n)", re.M | re.S)
 
@@ -140,10 +142,11 @@ def require(value, shape, name):
         raise ValueError(f"{name} has the invalid value {json.dumps(value)}")
 
 
-def validate(record, name, earlier):
+def validate(record, stem, cells):
+    """Raises ValueError unless a record fits its file, and the earlier records of its cell."""
     require(record, RECORD, "record")
-    kind = record["kind"]
-    if record["cell"] != name or earlier and kind != earlier[0]["kind"]:
+    kind, earlier = record["kind"], cells.get(record["cell"], [])
+    if stem != ("waits" if kind == "waits" else record["cell"]) or earlier and kind != earlier[0]["kind"]:
         raise ValueError(f"the record belongs to another cell ({record['cell']}, kind {kind})")
     if record["outcome"] == "failed":
         return
@@ -160,14 +163,11 @@ def read_cells(directory):
     """Returns all cells by name. Raises BadInput for the first invalid record."""
     cells = {}
     for file in sorted(directory.glob("*.jsonl")):
-        records = []
         for number, line in enumerate(file.read_bytes().splitlines(), 1):
             try:
                 record = json.loads(line)
-                validate(record, file.stem, records)
+                validate(record, file.stem, cells)
             except ValueError as error:
                 raise BadInput(f"{file}:{number}: {error}; correct the line, or delete it and run `make bench`") from error
-            records.append(record)
-        if records:
-            cells[file.stem] = Cell(records)
-    return cells
+            cells.setdefault(record["cell"], []).append(record)
+    return {name: Cell(records) for name, records in cells.items()}

@@ -5,7 +5,7 @@ from functools import reduce
 from operator import getitem
 from statistics import median
 
-from . import registration
+from . import registration, waits
 from .cells import BadInput, NoData, environment
 
 HEADLINE = "mfsha-host-loss-10m"
@@ -21,6 +21,11 @@ def seconds(ms):
 def median_stall(cell):
     """Formats the median of a cell's stalls."""
     return f"{cell.bound()}{seconds(median(cell.stalls()))} s"
+
+
+def bounded(ms, is_lower_bound):
+    """Formats milliseconds as seconds, and marks a lower bound."""
+    return "> " * is_lower_bound + seconds(ms)
 
 
 def middle(values):
@@ -76,11 +81,15 @@ class Data:
 
     def rounds(self, system, fault):
         """Returns all rounds of the site's jobs in which one kind of fault was injected into one system."""
-        cells = [cell for cell in self.of_kind("site") + self.of_kind("fault") if cell.parameters["system"] == system]
+        cells = [cell for cell in self.of_kind("site") if cell.parameters["system"] == system]
         rounds = [each for cell in cells for trial in cell.values("rounds") for each in trial if each["fault"] == fault]
         if not rounds:
             raise NoData
         return rounds
+
+    def waits(self, name, fault):
+        """Returns the results of one fault in a cell of waits."""
+        return [result for result in self.cell(name).results if result["fault"] == fault]
 
     def crashes(self, system):
         """Returns all crashes of one system under busy jobs."""
@@ -224,10 +233,12 @@ class Figures:
             raise ValueError("an operation did not end, so the median would hide the worst case")
         return f"{seconds(median(slowest(each, job) for each in rounds))} s"
 
-    def harmed(self, system, fault, harm):
-        """The number of faults after which data was `lost`, or an application got `errors`, and that of all faults."""
-        rounds = self._data.rounds(system, fault)
-        return f"{sum(bool(each[harm]) for each in rounds)} of {len(rounds)}"
+    def slowest_call(self, name, fault, *calls):
+        """The median, over the faults of one kind in a cell of waits, of the slowest call of these or of all kinds."""
+        results = self._data.waits(name, fault)
+        if not results:
+            raise NoData
+        return f"{bounded(*waits.median_and_worst(results, list(calls or waits.CALLS))[0])} s"
 
     def application_speed(self, program, cell="applications"):
         """The speed of a program with mfsha, in percent of its speed with plain MooseFS in the same turn."""

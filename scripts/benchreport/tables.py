@@ -3,9 +3,9 @@ import json
 from collections import Counter
 from statistics import median
 
-from . import registration
+from . import registration, waits
 from .cells import DEMO_EXCERPT, NoData
-from .figures import CHUNK_COPIES, Figures, middle, seconds, slowest
+from .figures import CHUNK_COPIES, Figures, bounded, middle, seconds, slowest
 
 TARGET_FILES, TARGET_MS = 10_000_000, 2000
 SITE_COLUMNS = {
@@ -15,19 +15,6 @@ SITE_COLUMNS = {
     ("plain", "host-lost-with-service"): "plain: service moves",
 }
 TOOLS = {"how-to": "ucarp (how-to)"}
-CONVERGED = {
-    "converged-switchover": "switchover",
-    "converged-switchover-default-delay": "the same with `MASTER_RECONNECTION_DELAY = 5`",
-    "converged-switchover-plain": "plain MooseFS: clean restart of mfsmaster",
-    "converged-standby-loss": "loss of a standby's host",
-    "converged-standby-loss-3-chunkservers": "the same with three chunkservers on that host",
-    "converged-standby-loss-plain": "plain MooseFS: loss of a host without the master",
-    "converged-host-loss": "loss of the leader's host",
-    "converged-host-loss-1m": "the same with a million files",
-    "converged-host-loss-5m": "the same with five million files",
-    "converged-host-loss-3-copies": "the same with few files, and three copies of each chunk",
-    "converged-host-loss-plain": "plain MooseFS: loss of the master's host, which returns at once",
-}
 # The operation, the number of active connections and the number of idle ones.
 OVERHEAD_LOADS = [
     ("read", 1, 0), ("change", 1, 0), ("read", 32, 0), ("mixed", 32, 0), ("change", 32, 0),
@@ -113,13 +100,26 @@ def protection(data):
             + f"\n{losses} losses of the new leader, 3 s after a switchover, lost {lost} acknowledged operations.\n")
 
 
-def converged(data):
-    cells = {cell.name: cell for cell in data.of_kind("converged")}
-    rows = []
-    for name in filter(cells.get, {**CONVERGED, **cells}):
-        stall, spread, _, problems = stall_columns(cells[name])
-        rows.append([CONVERGED.get(name, name), stall, spread, problems])
-    return table(["event", "median stall", "range", "problems"], rows)
+def wait_row(results, fault, tool):
+    columns = [waits.median_and_worst(results, calls) for calls in [list(waits.CALLS), *([call] for call in waits.CALLS)]]
+    times = [f"{bounded(*typical)} ({bounded(*worst)})" for typical, worst in columns]
+    return [waits.FAULTS[fault], tool, *times, f"{sum(bool(result['errors']) for result in results)} of {len(results)}"]
+
+
+def wait_tables(data):
+    """Returns a table for each site. Tools share a table only if they were measured in the same environment."""
+    sites = {}
+    for cell in sorted(data.of_kind("waits"), key=lambda cell: waits.TOOLS.index(cell.parameters["tool"])):
+        sites.setdefault((cell.environment, cell.parameters["layout"], cell.parameters["files"]), []).append(cell)
+    headers = ["fault", "tool", "any call", *waits.CALLS.values(), "faults with errors"]
+    parts = []
+    for (environment, layout, files), cells in sorted(sites.items()):
+        rows = [
+            wait_row(results, fault, cell.parameters["tool"])
+            for fault in waits.FAULTS for cell in cells if (results := data.waits(cell.name, fault))
+        ]
+        parts.append(f"{waits.LAYOUTS[layout]} and {f'{files:,}' if files else 'few'} files, on {environment}:\n\n{table(headers, rows)}")
+    return "\n".join(parts) or "Not measured.\n"
 
 
 def releases(data, name):
@@ -405,7 +405,7 @@ def demo_output(data):
 
 SECTIONS = {
     "stalls": stalls, "overhead": overhead, "resources": resources, "losses": losses, "cells": provenance,
-    "pacing": pacing, "protection": protection, "converged": converged, "demo output": demo_output, "site": site,
+    "pacing": pacing, "protection": protection, "waits": wait_tables, "demo output": demo_output, "site": site,
     "applications": applications, "large": large, "limits": limits, "delayed overhead": delayed_overhead,
     "delayed applications": lambda data: applications(data, "applications-1ms"), "retry errors": retry_errors,
     "late mounts": late_mounts, "dead host": dead_host, "wrong reads": wrong_reads,

@@ -159,13 +159,14 @@ public final class Bench implements Callable<Integer> {
                 seconds,
                 result);
         files.append(next.cell(), record);
+        Object fault = result.values().get("fault");
         Object slowest = result.values().get("slowest_ms");
         System.out.printf(
                 Locale.ROOT,
                 "    %s after %.0f s%s %s%n",
                 Trial.id(result.outcome()),
                 seconds,
-                slowest == null ? "" : "; slowest ms " + slowest,
+                (fault == null ? "" : "; " + fault) + (slowest == null ? "" : "; slowest ms " + slowest),
                 result.note());
         return record;
     }

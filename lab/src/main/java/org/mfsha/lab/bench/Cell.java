@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Describes one named measurement, whose trials are stored in one file. {@link Cells} lists them.
+ * Describes one named measurement, whose trials are stored in one {@link #file}. {@link Cells} lists them.
  *
  * @param kind determines the format of the parameters and results
  * @param planned the number of results that complete a series
@@ -19,6 +19,12 @@ record Cell(
         Map<String, Object> parameters,
         Measurement measurement) {
     static final String LOSSES = "losses";
+    static final String WAITS = "waits";
+
+    /** Returns the name of its file, without the extension. The cells of the waits form one table, and share a file. */
+    String file() {
+        return kind.equals(WAITS) ? WAITS : name;
+    }
 
     /** Runs one trial of a cell. */
     interface Measurement {

@@ -34,7 +34,7 @@ record CellFiles(Path directory) {
             end--;
         }
         if (end < bytes.length) {
-            Path torn = directory.resolve(cell.name() + ".torn");
+            Path torn = directory.resolve(cell.file() + ".torn");
             Files.write(torn, Arrays.copyOfRange(bytes, end, bytes.length));
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
                 channel.truncate(end);
@@ -43,13 +43,18 @@ record CellFiles(Path directory) {
                     "The last line of " + file + " is incomplete, so its trial is repeated. The line is now in " + torn
                             + ", which you can delete.");
         }
-        for (String line :
-                new String(bytes, 0, end, StandardCharsets.UTF_8).lines().toList()) {
+        List<String> lines =
+                new String(bytes, 0, end, StandardCharsets.UTF_8).lines().toList();
+        for (int index = 0; index < lines.size(); index++) {
             try {
-                records.add(TrialRecord.of(JsonFields.of(Json.parseObject(line))));
+                JsonFields json = JsonFields.of(Json.parseObject(lines.get(index)));
+                TrialRecord record = TrialRecord.of(json);
+                if (json.text("cell").filter(cell.name()::equals).isPresent()) {
+                    records.add(record);
+                }
             } catch (JacksonException | IllegalArgumentException | DateTimeException invalid) {
                 throw new LabException(
-                        file + ":" + (records.size() + 1) + ": invalid record; correct or delete this line: "
+                        file + ":" + (index + 1) + ": invalid record; correct or delete this line: "
                                 + invalid.getMessage(),
                         invalid);
             }
@@ -72,6 +77,6 @@ record CellFiles(Path directory) {
     }
 
     private Path file(Cell cell) {
-        return directory.resolve(cell.name() + ".jsonl");
+        return directory.resolve(cell.file() + ".jsonl");
     }
 }

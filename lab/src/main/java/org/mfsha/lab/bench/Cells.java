@@ -2,7 +2,6 @@ package org.mfsha.lab.bench;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -10,6 +9,7 @@ import java.util.stream.Stream;
 import org.mfsha.lab.EmulatedMounts;
 import org.mfsha.lab.HostProfile;
 import org.mfsha.lab.LabException;
+import org.mfsha.lab.Layout;
 import org.mfsha.lab.bench.ApplicationTrial.Programs;
 import org.mfsha.lab.bench.Trial.Case;
 import org.mfsha.lab.bench.Trial.Tool;
@@ -23,6 +23,12 @@ final class Cells {
     private static final long MILLION = 1_000_000;
     private static final int LOSS_TRIALS = 4;
     private static final int FAULTS_PER_TRIAL = 10;
+
+    private static final List<Cell> WAITS = Stream.of(Tool.MFSHA, Tool.KEEPALIVED)
+            .flatMap(tool -> Stream.of(0L, MILLION)
+                    .flatMap(files -> Stream.of(Layout.DEDICATED, Layout.TRIO)
+                            .map(layout -> waits(new WaitSeries.Site(tool, layout, files)))))
+            .toList();
 
     /** The cells that the report compares with each other. It uses only their results from one machine. */
     private static final List<Cell> COMPARISON = Stream.of(10 * MILLION, MILLION, 20_000L)
@@ -69,19 +75,6 @@ final class Cells {
                     stall(Tool.MFSHA, Case.HOST_LOSS, 20_000, 2, 2, "-2-chunkservers-" + Trial.id(profile), profile))
             .toList();
 
-    private static final List<Cell> CONVERGED = List.of(
-            converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 2, 1), ""),
-            converged(new ConvergedTrial(ConvergedTrial.Event.STANDBY_LOSS, 2, 1), ""),
-            converged(new ConvergedTrial(ConvergedTrial.Event.SWITCHOVER, 2, 1), ""),
-            converged(new ConvergedTrial(ConvergedTrial.Event.SWITCHOVER, 2, 5), "-default-delay"),
-            converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 3, 1), "-3-copies"),
-            converged(new ConvergedTrial(ConvergedTrial.Event.STANDBY_LOSS, 2, 1, 3, 0, false), "-3-chunkservers"),
-            converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 2, 1, 1, 1_000_000, false), "-1m"),
-            converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 2, 1, 1, 5_000_000, false), "-5m"),
-            converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 2, 1, 1, 0, true), "-plain"),
-            converged(new ConvergedTrial(ConvergedTrial.Event.STANDBY_LOSS, 2, 1, 1, 0, true), "-plain"),
-            converged(new ConvergedTrial(ConvergedTrial.Event.SWITCHOVER, 2, 1, 1, 0, true), "-plain"));
-
     /**
      * Rounds take longer on plain MooseFS, where appends wait for 30 s. A service that has moved waits for up to two
      * minutes, so its trial has only one round.
@@ -90,12 +83,6 @@ final class Cells {
             .flatMap(system -> Stream.of(
                     site("site-" + system, system, "HOST_LOST,SWITCHOVER", system.equals("plain") ? 3 : 1.5, 2),
                     site("site-" + system + "-service", system, "HOST_LOST_WITH_SERVICE", 0.05, 1)))
-            .toList();
-
-    /** The jobs of {@link #SITE} under the other faults that benchmarks.md lists. */
-    private static final List<Cell> FAULTS = Stream.of(
-                    "MASTER_KILLED", "MASTER_HUNG", "AGENT_KILLED", "CABLE_PULLED", "STANDBY_LOST")
-            .map(Cells::fault)
             .toList();
 
     private static final List<Cell> LARGE = List.of(
@@ -107,7 +94,7 @@ final class Cells {
             limit("open-files", new LargeSiteTrial(Case.HOST_LOSS, 500, 20_000, 0, 0)),
             limit("locks", new LargeSiteTrial(Case.HOST_LOSS, 500, 200, 200, 0)));
 
-    static final List<Cell> ALL = Stream.of(DEFAULT, OPTIONAL, PROFILES, CONVERGED, SITE, FAULTS, LARGE)
+    static final List<Cell> ALL = Stream.of(WAITS, DEFAULT, OPTIONAL, PROFILES, SITE, LARGE)
             .flatMap(List::stream)
             .toList();
 
@@ -120,8 +107,8 @@ final class Cells {
             COMPARISON,
             "profiles",
             PROFILES,
-            "converged",
-            CONVERGED,
+            "waits",
+            WAITS,
             "site",
             SITE);
 
@@ -150,6 +137,20 @@ final class Cells {
             selected.addAll(matching);
         }
         return ALL.stream().filter(selected::contains).toList();
+    }
+
+    /** Each trial has one fault, so that an invocation can end after any of them. */
+    private static Cell waits(WaitSeries.Site site) {
+        String tool = Trial.id(site.tool());
+        String layout = Trial.id(site.layout());
+        String name = String.join("-", Cell.WAITS, tool, layout, site.files() == 0 ? "few" : size(site.files()));
+        return new Cell(
+                name,
+                Cell.WAITS,
+                TRIALS * WaitTrial.Fault.values().length,
+                (int) (75 + 45 * site.files() / MILLION),
+                Map.of("tool", tool, "layout", layout, "files", site.files()),
+                (runner, trial) -> runner.waits(site, name, trial));
     }
 
     private static Cell stall(Tool tool, Case fault, long files, int chunkservers, int mounts, String suffix) {
@@ -202,24 +203,6 @@ final class Cells {
                 (runner, _) -> runner.retryErrors(system));
     }
 
-    private static Cell converged(ConvergedTrial trial, String suffix) {
-        String name = "converged-" + Trial.id(trial.event()) + suffix;
-        boolean slow = trial.plain() || trial.files() > 0;
-        return new Cell(
-                name,
-                "converged",
-                slow ? 3 : TRIALS,
-                slow ? 180 : 60,
-                Map.of(
-                        "fault",
-                        Trial.id(trial.event()),
-                        "copies",
-                        trial.copies(),
-                        "reconnection_delay",
-                        trial.reconnectionDelay()),
-                (runner, run) -> runner.converged(trial, name, run));
-    }
-
     private static Cell site(String name, String system, String faults, double minutes, int trials) {
         return new Cell(
                 name,
@@ -228,16 +211,6 @@ final class Cells {
                 (int) Math.max(180, 60 * minutes + 45),
                 Map.of("system", system, "faults", faults, "minutes", minutes),
                 (runner, trial) -> runner.site(system.equals("plain"), faults, minutes, trial));
-    }
-
-    private static Cell fault(String kind) {
-        return new Cell(
-                "fault-" + kind.toLowerCase(Locale.ROOT).replace('_', '-'),
-                "fault",
-                1,
-                100,
-                Map.of("system", "mfsha", "faults", kind, "minutes", 1),
-                (runner, trial) -> runner.site(false, kind, 1, trial));
     }
 
     /** The CPU time needs a long warm-up, so at most the first trial measures it. */

@@ -82,7 +82,7 @@ record LargeSiteTrial(Trial.Case fault, int mounts, int holderFiles, int holderL
             result.put("direct_ms", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - faultAt));
             Map<String, Long> slowest = new LinkedHashMap<>();
             jobs.stop(TIMEOUT)
-                    .forEach((job, times) -> slowest.put(job, ConvergedTrial.longestGapMillis(times, faultAt)));
+                    .forEach((job, times) -> slowest.put(job, SequentialJobs.longestGapMillis(times, faultAt)));
             result.put("slowest_ms", slowest);
             result.put("connections", site.connections());
             result.put("incidents", lab.incidents());

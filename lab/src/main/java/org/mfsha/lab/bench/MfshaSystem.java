@@ -3,19 +3,21 @@ package org.mfsha.lab.bench;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
+import org.mfsha.lab.Host;
+import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabSpec;
+import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.control.TakeoverInfo;
 import org.mfsha.lab.load.DualTimestamp;
 import org.mfsha.lab.system.Await;
 
-/**
- * Runs mfsha with default settings as the system under test. The cluster has two candidates and a witness.
- */
+/** Runs mfsha with default settings as the system under test. */
 final class MfshaSystem implements SystemUnderTest {
     private static final Duration TAKEOVER_RECORD_TIMEOUT = Duration.ofSeconds(10);
 
@@ -40,12 +42,22 @@ final class MfshaSystem implements SystemUnderTest {
     public void awaitReady(Duration timeout) throws IOException, InterruptedException, TimeoutException {
         AgentStatus leader = lab.awaitLeader(0, timeout);
         epochBefore = leader.epoch();
-        lab.awaitHot(lab.otherCandidate(leader.node()), timeout);
+        for (Host host : lab.hosts(HostKind.CANDIDATE)) {
+            if (!host.name().equals(leader.node())) {
+                lab.awaitHot(host.name(), timeout);
+            }
+        }
     }
 
     @Override
-    public Optional<String> leader() throws InterruptedException {
-        return lab.leader().filter(status -> status.leaseRemainingMillis() > 0).map(AgentStatus::node);
+    public List<String> leaders() throws InterruptedException {
+        return lab.leader().filter(status -> status.leaseRemainingMillis() > 0).map(AgentStatus::node).stream()
+                .toList();
+    }
+
+    @Override
+    public ProcessSelector manager() {
+        return ProcessSelector.AGENT;
     }
 
     @Override

@@ -27,7 +27,7 @@ final class RecoverySeries implements AutoCloseable {
      * The default nice level of all MooseFS daemons and the agent. At a lower priority, the load would measure its own
      * wait for a CPU.
      */
-    private static final int DAEMON_NICE_LEVEL = -19;
+    static final int DAEMON_NICE_LEVEL = -19;
 
     private final Function<Trial, LabSpec> specs;
     private final Path logs;
@@ -84,7 +84,7 @@ final class RecoverySeries implements AutoCloseable {
     }
 
     /** Sets the nice level of all threads of this process. It is not an error if a thread exits meanwhile. */
-    private static void renice(int level) throws IOException, InterruptedException {
+    static void renice(int level) throws IOException, InterruptedException {
         long pid = ProcessHandle.current().pid();
         Commands.tryRun(List.of("sh", "-c", "renice " + level + " -p $(ls /proc/" + pid + "/task)"));
     }

@@ -35,6 +35,7 @@ final class ScriptedSystem implements SystemUnderTest {
     private static final String LISTENING_PHASE = "restore-to-listening";
 
     private final Lab lab;
+    private final String managerProgram;
     private final int settleSeconds;
     private final List<String> scripts;
     private final ManagerCommandBuilder failoverManager;
@@ -50,8 +51,14 @@ final class ScriptedSystem implements SystemUnderTest {
      * @param settleSeconds how long a machine waits after acquiring the virtual IP before it starts the restore
      * @param scripts the names of the resources to install in addition to {@code become-master}
      */
-    private ScriptedSystem(Lab lab, int settleSeconds, List<String> scripts, ManagerCommandBuilder failoverManager) {
+    private ScriptedSystem(
+            Lab lab,
+            String managerProgram,
+            int settleSeconds,
+            List<String> scripts,
+            ManagerCommandBuilder failoverManager) {
         this.lab = lab;
+        this.managerProgram = managerProgram;
         this.settleSeconds = settleSeconds;
         this.scripts = scripts;
         this.failoverManager = failoverManager;
@@ -61,6 +68,7 @@ final class ScriptedSystem implements SystemUnderTest {
     static ScriptedSystem howTo(Lab lab) {
         return new ScriptedSystem(
                 lab,
+                "ucarp",
                 3,
                 List.of("vip-up", "vip-down"),
                 host -> ucarpCommand(host, 0, scriptDirectory(host), configuration(host)));
@@ -89,7 +97,11 @@ final class ScriptedSystem implements SystemUnderTest {
      */
     static ScriptedSystem keepalived(Lab lab) {
         return new ScriptedSystem(
-                lab, 0, List.of("notify-master", "step-down", "check-master"), ScriptedSystem::keepalivedCommand);
+                lab,
+                "keepalived",
+                0,
+                List.of("notify-master", "step-down", "check-master"),
+                ScriptedSystem::keepalivedCommand);
     }
 
     private static List<String> keepalivedCommand(Host host) throws IOException {
@@ -136,6 +148,9 @@ final class ScriptedSystem implements SystemUnderTest {
         awaitLeader(first.name(), timeout);
         for (Host machine : machines) {
             start(machine, "mfsmetalogger");
+            if (lab.chunkserverHosts().contains(machine)) {
+                lab.start(machine.name());
+            }
         }
         lab.startHostsWithoutAgents();
         for (Host other : machines.subList(1, machines.size())) {
@@ -163,7 +178,9 @@ final class ScriptedSystem implements SystemUnderTest {
     @Override
     public void awaitReady(Duration timeout) throws IOException, InterruptedException, TimeoutException {
         awaitLeader(FIRST_LEADER, timeout);
-        awaitCheckpoint(lab.host(lab.otherCandidate(FIRST_LEADER)), timeout);
+        for (Host machine : lab.hosts(HostKind.CANDIDATE)) {
+            awaitCheckpoint(machine, timeout);
+        }
     }
 
     private void awaitLeader(String host, Duration timeout) throws IOException, InterruptedException, TimeoutException {
@@ -186,15 +203,21 @@ final class ScriptedSystem implements SystemUnderTest {
         });
     }
 
-    /** Returns the machine that has the virtual IP and whose mfsmaster is listening. */
+    /** Returns the machines that have the virtual IP and whose mfsmaster is listening. */
     @Override
-    public Optional<String> leader() throws IOException, InterruptedException {
+    public List<String> leaders() throws IOException, InterruptedException {
+        List<String> leaders = new ArrayList<>();
         for (Host host : lab.hosts(HostKind.CANDIDATE)) {
             if (isListening(host) && lab.hasVirtualIp(host.name())) {
-                return Optional.of(host.name());
+                leaders.add(host.name());
             }
         }
-        return Optional.empty();
+        return leaders;
+    }
+
+    @Override
+    public ProcessSelector manager() {
+        return new ProcessSelector.Named(managerProgram);
     }
 
     private boolean isListening(Host host) throws IOException {

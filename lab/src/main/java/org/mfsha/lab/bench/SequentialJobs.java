@@ -12,6 +12,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
@@ -94,6 +95,15 @@ final class SequentialJobs implements AutoCloseable {
             }
         }
         return completions;
+    }
+
+    /** Returns the longest time between two of a job's completions that ended after a {@link System#nanoTime()}. */
+    static long longestGapMillis(long[] completions, long sinceNanos) {
+        return IntStream.range(1, completions.length)
+                .filter(index -> completions[index] - sinceNanos > 0)
+                .mapToLong(index -> TimeUnit.NANOSECONDS.toMillis(completions[index] - completions[index - 1]))
+                .max()
+                .orElseThrow();
     }
 
     @Override

@@ -2,6 +2,7 @@ package org.mfsha.lab.bench;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +16,7 @@ import org.mfsha.lab.bench.Trial.Tool;
 import org.mfsha.lab.load.DualTimestamp;
 import org.mfsha.lab.system.Await;
 
-/** A failover tool under test. Each instance has its own lab with the candidates {@code m1} and {@code m2}. */
+/** A failover tool under test. Each instance has its own lab with two or three candidates. */
 interface SystemUnderTest {
     /** The candidate that is the initial leader. */
     String FIRST_LEADER = "m1";
@@ -35,11 +36,14 @@ interface SystemUnderTest {
      * Creates the lab for a tool without starting it. A new tool needs a line here, a constant in {@link Tool}, and a
      * colour in scripts/bench-report.
      *
-     * @param spec two candidates and a witness; the witness is removed for tools that have no use for it
+     * @param spec a cluster for mfsha; its witness is removed for tools that have no use for it
      */
     static SystemUnderTest prepare(Tool tool, LabSpec spec) throws IOException, InterruptedException {
         LabSpec withoutWitness = spec.withHosts(
-                2, 0, spec.counts().get(HostKind.CHUNKSERVER), spec.counts().get(HostKind.CLIENT));
+                spec.counts().get(HostKind.CANDIDATE),
+                0,
+                spec.counts().get(HostKind.CHUNKSERVER),
+                spec.counts().get(HostKind.CLIENT));
         return switch (tool) {
             case HOW_TO -> ScriptedSystem.howTo(Lab.prepare(withoutWitness.asBare()));
             case KEEPALIVED -> ScriptedSystem.keepalived(Lab.prepare(withoutWitness.asBare()));
@@ -78,11 +82,19 @@ interface SystemUnderTest {
      */
     void start(Duration timeout) throws IOException, InterruptedException, TimeoutException;
 
-    /** Waits until there is a leader and the other candidate is ready to take over. */
+    /** Waits until there is a leader and the other candidates are ready to take over. */
     void awaitReady(Duration timeout) throws IOException, InterruptedException, TimeoutException;
 
     /** Returns the candidate that is currently serving, if any. */
-    Optional<String> leader() throws IOException, InterruptedException;
+    default Optional<String> leader() throws IOException, InterruptedException {
+        return leaders().stream().findFirst();
+    }
+
+    /** Returns all candidates that are serving. Scripts can leave more than one. */
+    List<String> leaders() throws IOException, InterruptedException;
+
+    /** Selects the processes that decide on a failover. */
+    ProcessSelector manager();
 
     /**
      * Moves the master to the other candidate by the least disruptive method that the tool offers. May return before

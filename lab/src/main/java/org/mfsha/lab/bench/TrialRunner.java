@@ -38,6 +38,7 @@ import picocli.CommandLine.Command;
 @Command(name = "trials")
 public final class TrialRunner extends Experiment {
     private RecoverySeries series;
+    private Optional<WaitSeries> waits = Optional.empty();
     private Optional<OverheadTrial> overhead = Optional.empty();
     private Optional<ApplicationTrial> applications = Optional.empty();
 
@@ -83,11 +84,13 @@ public final class TrialRunner extends Experiment {
         return series.run(trial);
     }
 
-    Result converged(ConvergedTrial trial, String cell, int run)
+    /** All trials of a process belong to one cell, and share a series. */
+    Result waits(WaitSeries.Site site, String cell, int trial)
             throws IOException, InterruptedException, TimeoutException {
-        try (LabCleanup cluster = guard(trial.start(nextCluster()), cell + "-" + run)) {
-            return trial.run(cluster.lab(), run);
+        if (waits.isEmpty()) {
+            waits = Optional.of(new WaitSeries(site, this::nextCluster, output().resolve(cell)));
         }
+        return waits.get().run(trial);
     }
 
     Result large(LargeSiteTrial trial, int run, boolean measuresCpu)

@@ -5,15 +5,16 @@
  * trial from these records alone. {@code Bench} is the command; it enforces the time limit by measuring in a separate
  * process, {@code TrialRunner}. {@code scripts/bench-report} generates the documents from the files.
  *
- * <p>{@code RecoverySeries} provides and reuses clusters, and {@code RecoveryTrial} injects one fault under an
+ * <p>{@code WaitTrial} times every kind of call in one fault, and {@code WaitSeries} runs it for each fault in turn.
+ * {@code RecoverySeries} provides and reuses clusters, and {@code RecoveryTrial} injects one fault under an
  * open-loop load on cold files. {@code OverheadTrial} compares mfsha's throughput with a plain mfsmaster's,
  * {@code ApplicationTrial} does the same for programs on a mount, and {@code Sizes} measures the resources that mfsha
  * needs. {@code RetryErrorTrial} counts the false errors after crashes. {@code Network} delays the links for these
  * trials, because a lab without delay hides the cost of waiting for the standby.
  *
  * <p>Trials access a tool only through {@code SystemUnderTest}. Each tool is configured as an operator would configure
- * it. {@code MfshaSystem} runs two candidates and a witness. {@code ScriptedSystem} is the traditional setup; its
- * scripts are resources in this package.
+ * it. {@code MfshaSystem} has the default settings. {@code ScriptedSystem} is the traditional setup; its scripts are
+ * resources in this package.
  *
  * <p>In the traditional setup with ucarp (called "how-to"), the up script adds the virtual IP and starts the restore in
  * the background. The restore waits 3 s for the election to settle, moves leftover files out of the data directory,

@@ -60,6 +60,13 @@ final class OpenFile implements AutoCloseable {
         this.descriptor = open(O_RDWR);
     }
 
+    /** Opens an existing file, with the descriptor for {@link #append}. */
+    static OpenFile withAppender(Path path) throws IOException {
+        var file = new OpenFile(path);
+        file.appender = Optional.of(file.open(O_RDWR | O_APPEND));
+        return file;
+    }
+
     private FileDescriptor open(int flags) throws IOException {
         try (Arena arena = Arena.ofConfined()) {
             return FileDescriptor.owning(OPEN.call(arena.allocateFrom(path.toString()), flags | O_CLOEXEC));

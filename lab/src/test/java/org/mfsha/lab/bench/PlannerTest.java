@@ -131,6 +131,21 @@ class PlannerTest {
     }
 
     @Test
+    void cellsOfTheWaitsShareOneFileAndReadOnlyTheirOwnTrials(@TempDir Path directory) throws IOException {
+        CellFiles files = new CellFiles(directory);
+        List<Cell> cells = Cells.select("waits");
+        TrialRecord first = new TrialRecord(1, 1, 30, "", Instant.EPOCH, HERE, 1.5, OK);
+        TrialRecord last = new TrialRecord(1, 1, 30, "", Instant.EPOCH, HERE, 2.5, OK);
+
+        files.append(cells.getFirst(), first);
+        files.append(cells.getLast(), last);
+
+        assertThat(Files.readAllLines(directory.resolve("waits.jsonl"))).hasSize(2);
+        assertThat(files.read(cells.getFirst())).containsExactly(first);
+        assertThat(files.read(cells.getLast())).containsExactly(last);
+    }
+
+    @Test
     void tornLineLosesOnlyItsTrial(@TempDir Path directory) throws IOException {
         CellFiles files = new CellFiles(directory);
         Cell cell = Cells.select("demo").getFirst();

@@ -7,14 +7,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.lab.load.TimedCalls;
 
 /**
  * Tests {@code scripts/bench-report} with handwritten records, and checks the project's documents against their data.
@@ -350,24 +354,65 @@ class ReportIT {
     }
 
     @Test
-    void waitAndHarmCoverOnlyTheNamedFaultAndJob() throws Exception {
+    void waitCoversOnlyTheNamedFaultAndJob() throws Exception {
         Files.writeString(readme, """
-                <span data-figure="wait mfsha master-hung unrelated"></span>
-                <span data-figure="wait mfsha master-hung"></span>
-                <span data-figure="harmed mfsha master-hung lost"></span>
+                <span data-figure="wait mfsha host-lost unrelated"></span>
+                <span data-figure="wait mfsha host-lost"></span>
                 """);
-        String round = "{'fault': '%s', 'hung': false, 'lost': %d, 'damaged_chunks': 0, 'errors': {}, "
-                + "'slowest_ms': {'unrelated-m1': %d, 'data': 9000}}";
+        String round = """
+                {"fault": "%s", "hung": false, "lost": 0, "damaged_chunks": 0, "errors": {}, \
+                "slowest_ms": {"unrelated-m1": %d, "data": 9000}}\
+                """;
         String rounds = String.join(
                 ",",
-                round.formatted("master-hung", 4, 1000),
-                round.formatted("master-hung", 0, 3000),
-                round.formatted("host-lost", 1, 7000));
+                round.formatted("host-lost", 1000),
+                round.formatted("host-lost", 3000),
+                round.formatted("switchover", 7000));
+        append("site-mfsha", siteTrial("mfsha", rounds));
+        assertThat(report()).contains(">2.0 s<", ">9.0 s<");
+    }
+
+    /** Returns a trial in a trio, in which all calls but the appends have waited for 0.5 s. */
+    private static String waitTrial(String tool, String fault, int appendMillis) {
+        String others = Stream.of(TimedCalls.Kind.values())
+                .filter(kind -> kind != TimedCalls.Kind.APPENDS)
+                .map(kind -> "'" + kind.label() + "': 500")
+                .collect(Collectors.joining(", "));
+        String result = "{'fault': '%s', 'slowest_ms': {'appends': %d, %s}, 'unfinished': [%s], 'errors': {}}"
+                .formatted(fault, appendMillis, others, appendMillis >= 45_000 ? "'appends'" : "");
+        return record("waits-" + tool, "waits", result)
+                .replaceFirst("\"tool\": \"[^\"]*\"", "\"tool\": \"" + tool + "\", \"layout\": \"trio\"");
+    }
+
+    @Test
+    void waitsShowTheMedianAndTheWorstOfEachFaultBesideTheOtherTool() throws Exception {
+        Files.writeString(readme, "<!-- waits -->\n<!-- end -->\n");
+        assertThat(report()).contains("Not measured.");
+        assertThat(run(tree, "--check")).isEqualTo(new Run(0, ""));
+
+        Files.writeString(readme, """
+                <span data-figure="slowest_call waits-mfsha hang"></span>
+                <span data-figure="slowest_call waits-mfsha hang reads df"></span>
+                <!-- waits -->
+                <!-- end -->
+                """);
         append(
-                "fault",
-                record("fault", "fault", "{'rounds': [" + rounds + "]}")
-                        .replace("\"files\"", "\"system\": \"mfsha\", \"files\""));
-        assertThat(report()).contains(">2.0 s<", ">9.0 s<", ">1 of 2<");
+                "waits",
+                waitTrial("keepalived", "hang", 45_000).replace("\"errors\": {}", "\"errors\": {\"reads EIO\": 2}"),
+                waitTrial("mfsha", "hang", 4000),
+                waitTrial("mfsha", "hang", 45_000),
+                waitTrial("mfsha", "hang", 100));
+        for (WaitTrial.Fault fault : EnumSet.complementOf(EnumSet.of(WaitTrial.Fault.HANG))) {
+            append("waits", waitTrial("mfsha", Trial.id(fault), 700));
+        }
+
+        String usual = " 0.50 (0.50) |";
+        assertThat(report())
+                .contains(">4.0 s<", ">0.50 s<", "Three hosts with all roles and 10,000,000 files, on 2 x EPYC")
+                .contains("| switchover | mfsha | 0.70 (0.70) |")
+                .contains("| hang of mfsmaster | mfsha | 4.0 (> 45.0) |" + usual.repeat(3) + " 4.0 (> 45.0) |"
+                        + usual.repeat(5) + " 0 of 3 |\n| hang of mfsmaster | keepalived | > 45.0 (> 45.0) |")
+                .contains(" 1 of 1 |");
     }
 
     @Test
