@@ -59,10 +59,12 @@ EXPORTED int bind(int fd, __CONST_SOCKADDR_ARG address, socklen_t length) {
 /* mfsmaster listens for metaloggers, chunkservers and clients, in this order (init.h, 3.0.117 to 4.59.2). */
 static int missing_listeners = 3;
 
-/* mfsmaster's clock lags by CLOCK_LAG until this time, on CLOCK_BOOTTIME; see gettimeofday. */
-static int64_t lags_until;
+/* When mfsmaster has started to serve, on CLOCK_BOOTTIME; 0 before that. */
+static int64_t started_at;
 
+/* mfsmaster's clock lags by so much, for so long after its start; see gettimeofday. */
 #define CLOCK_LAG (100 * MILLISECOND)
+#define CLOCK_LAG_PERIOD (6000 * MILLISECOND)
 
 EXPORTED int listen(int fd, int backlog) {
     if (active && missing_listeners > 0 && --missing_listeners == 0) {
@@ -76,9 +78,9 @@ EXPORTED time_t time(time_t *result) {
     time_t seconds = clock_nanos(CLOCK_REALTIME) / (1000 * MILLISECOND);
     if (active && missing_listeners == 0) {
         missing_listeners--;
+        started_at = clock_nanos(CLOCK_BOOTTIME);
         main_loop_catch_up(); /* Receives the agent's pages, because the main loop has not run yet. */
         seconds -= LOAD(control->backdated_seconds);
-        lags_until = clock_nanos(CLOCK_BOOTTIME) + LOAD(control->backdated_seconds) * 1000 * MILLISECOND;
     }
     if (result != NULL) {
         *result = seconds;
@@ -87,12 +89,14 @@ EXPORTED time_t time(time_t *result) {
 }
 
 /*
- * Chunkservers report the end of their registration on a whole second. mfsmaster evaluates these reports on the same
- * second, just too early, so writes would wait for another one (matocsserv.c, matocsserv_chunks_delays; 4.59.2). After
- * a backdated start, its timers therefore fire a little later.
+ * Chunkservers connect, and report the end of their registration, on a whole second. mfsmaster adds up their space and
+ * evaluates these reports on the same second, just too early, so clients would wait for another one (matocsserv.c,
+ * matocsserv_calculate_space and matocsserv_chunks_delays; 4.59.2). Its timers therefore fire a little later at first.
+ * The clock never precedes the start: in an earlier second, the chunks that were unlocked last would count as locked.
  */
 EXPORTED int gettimeofday(struct timeval *result, void *zone __attribute__((unused))) {
-    int64_t lag = active && clock_nanos(CLOCK_BOOTTIME) < lags_until ? CLOCK_LAG : 0;
+    const int64_t age = active && started_at != 0 ? clock_nanos(CLOCK_BOOTTIME) - started_at : CLOCK_LAG_PERIOD;
+    const int64_t lag = age >= CLOCK_LAG_PERIOD ? 0 : age < CLOCK_LAG ? age : CLOCK_LAG;
     int64_t micros = (clock_nanos(CLOCK_REALTIME) - lag) / 1000;
     *result = (struct timeval) {micros / 1000000, micros % 1000000};
     return 0;

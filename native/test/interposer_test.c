@@ -580,7 +580,7 @@ static void chunkserver_that_connects_from_the_virtual_ip_gets_the_own_address_o
     CHECK(!can_register(0, 0, 1) && can_register(own, 0, 1));
 }
 
-static void start_time_is_backdated_and_the_clock_lags_for_as_long(void) {
+static void start_time_is_backdated(void) {
     test_time = 100 * SECOND;
     CHECK(control_attach(&agent, getpid()) == 1);
     control_backdate_start(&agent, 6);
@@ -589,9 +589,21 @@ static void start_time_is_backdated_and_the_clock_lags_for_as_long(void) {
         CHECK(time(NULL) == (count == 3 ? 94 : 100));
         CHECK(time(NULL) == 100);
     }
+}
+
+static void clock_lags_after_every_start_but_never_precedes_it(void) {
+    test_time = 100 * SECOND;
+    CHECK(control_attach(&agent, getpid()) == 1);
+    for (int count = 1; count <= 3; count++) {
+        CHECK(listen(bound_socket(SOCK_STREAM), 1) == 0);
+    }
+    CHECK(time(NULL) == 100);
     struct timeval now;
-    CHECK(gettimeofday(&now, NULL) == 0 && now.tv_sec == 99 && now.tv_usec == 900000);
-    test_time += 6 * SECOND;
+    test_time += SECOND / 20;
+    CHECK(gettimeofday(&now, NULL) == 0 && now.tv_sec == 100 && now.tv_usec == 0);
+    test_time = 101 * SECOND;
+    CHECK(gettimeofday(&now, NULL) == 0 && now.tv_sec == 100 && now.tv_usec == 900000);
+    test_time = 106 * SECOND;
     CHECK(gettimeofday(&now, NULL) == 0 && now.tv_sec == 106 && now.tv_usec == 0);
 }
 
@@ -987,7 +999,8 @@ int main(void) {
     RUN(registration_with_a_moving_address_is_refused_at_any_split);
     RUN(old_registration_of_moosefs_3_is_refused_but_a_list_of_one_chunk_is_not);
     RUN(chunkserver_that_connects_from_the_virtual_ip_gets_the_own_address_or_is_refused);
-    RUN_UNATTACHED(start_time_is_backdated_and_the_clock_lags_for_as_long);
+    RUN_UNATTACHED(start_time_is_backdated);
+    RUN_UNATTACHED(clock_lags_after_every_start_but_never_precedes_it);
     RUN(own_messages_never_split_a_message_and_are_never_split);
     RUN(rest_of_a_message_is_not_mistaken_for_a_deletion);
     RUN(tiny_socket_buffer_does_not_corrupt_the_stream);

@@ -38,6 +38,9 @@ final class RegistrationMonitor {
      */
     private static final long CONNECT_INTERVAL_MILLIS = 10;
 
+    /** The polling interval after that, while {@code df} waits for the space. This lasts for a second at most. */
+    private static final long SPACE_INTERVAL_MILLIS = 25;
+
     private static final long INTERVAL_MILLIS = 100;
 
     private final MasterEndpoint endpoint;
@@ -110,7 +113,7 @@ final class RegistrationMonitor {
         known.longAbsent(BootClock.nanos()).forEach(registration::wasLongAbsent);
         try {
             do {
-                if (duration.isEmpty()) {
+                if (duration.isEmpty() || !progress.spaceKnown()) {
                     registration.expect(expectation);
                     sample(registration);
                 }
@@ -127,12 +130,17 @@ final class RegistrationMonitor {
                     replicating = true;
                     registration.replicationAllowed(BootClock.nanos());
                 }
-            } while (!progress.settled()
-                    && !closed.await(
-                            progress.writable() ? INTERVAL_MILLIS : CONNECT_INTERVAL_MILLIS, TimeUnit.MILLISECONDS));
+            } while (!progress.settled() && !closed.await(intervalMillis(), TimeUnit.MILLISECONDS));
         } finally {
             disconnect();
         }
+    }
+
+    private long intervalMillis() {
+        if (!progress.writable()) {
+            return CONNECT_INTERVAL_MILLIS;
+        }
+        return progress.spaceKnown() ? INTERVAL_MILLIS : SPACE_INTERVAL_MILLIS;
     }
 
     private void sample(Registration registration) {
@@ -146,6 +154,9 @@ final class RegistrationMonitor {
                     .filter(server -> server.connected() && askedForDisks.add(server.socketAddress()))
                     .forEach(server -> Workers.startVirtual("check-disks", () -> checkDisks(server)));
             diskless.forEach(registration::hasLostAllDisks);
+            if (!progress.spaceKnown()) {
+                registration.observeSpace(chunkservers, probe.get().info().totalBytes());
+            }
             registration.observe(chunkservers, probe.get().chunkProgress(), BootClock.nanos());
         } catch (ProtocolException e) {
             report("could not decode the chunk registration progress reported by "

@@ -62,6 +62,7 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
      * @param disks the kinds of its disks
      * @param labels its labels, with bit 0 for A; 0 if it is not connected
      * @param full whether its regular disks have too little space for mfsmaster to put further copies there
+     * @param totalBytes the size of its regular disks
      */
     public record Chunkserver(
             String address,
@@ -71,11 +72,12 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
             boolean maintenance,
             Disks disks,
             int labels,
-            boolean full) {
-        /** Creates a chunkserver with free space, and without labels. */
+            boolean full,
+            long totalBytes) {
+        /** Creates a chunkserver that is not full, without labels or a size. */
         public Chunkserver(
                 String address, int port, MooseVersion version, boolean connected, boolean maintenance, Disks disks) {
-            this(address, port, version, connected, maintenance, disks, 0, false);
+            this(address, port, version, connected, maintenance, disks, 0, false, 0);
         }
 
         /** Returns {@code ADDRESS:PORT}, which identifies the chunkserver. */
@@ -138,7 +140,7 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
         in.skip(4 + 4 + 4); // errors, load, grace
         int labels = in.i32();
         in.skip(1); // removal status
-        return new Chunkserver(address, port, version, (flags & 1) == 0, (flags & 2) != 0, disks, labels, full);
+        return new Chunkserver(address, port, version, (flags & 1) == 0, (flags & 2) != 0, disks, labels, full, total);
     }
 
     private static Disks parseDisks(PayloadReader in, boolean regular) throws ProtocolException {

@@ -55,7 +55,8 @@ final class HostLossJudgeTest {
                         false,
                         connected ? Disks.REGULAR : Disks.NONE,
                         Classes.labels(server),
-                        server.contains("f")));
+                        server.contains("f"),
+                        0));
             }
         }
         var chunks = new ChunkProgress(0, 0, 0, 0, false, disconnecting, 0, 2, fewestCopies, 100, 0);

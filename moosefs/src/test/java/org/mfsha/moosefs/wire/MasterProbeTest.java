@@ -35,7 +35,8 @@ class MasterProbeTest {
             MooseVersion none = new MooseVersion(0, 0, 0);
             assertThat(servers.servers())
                     .containsExactly(
-                            new ChunkserverList.Chunkserver("10.0.0.1", 9422, master, true, false, Disks.REGULAR),
+                            new ChunkserverList.Chunkserver(
+                                    "10.0.0.1", 9422, master, true, false, Disks.REGULAR, 0, false, 1 << 30),
                             new ChunkserverList.Chunkserver("10.0.0.2", 9422, none, false, false, Disks.NONE),
                             new ChunkserverList.Chunkserver("10.0.0.3", 9422, none, false, true, Disks.NONE));
             assertThat(servers.allConnected()).isFalse();
@@ -58,6 +59,7 @@ class MasterProbeTest {
             ChunkserverList decoded = probe.chunkservers();
             assertThat(decoded.servers().getFirst().disks()).isEqualTo(expected);
             assertThat(decoded.servers().getFirst().labels()).isEqualTo(markedChunks);
+            assertThat(decoded.servers().getFirst().totalBytes()).isEqualTo(regularSpace);
         }
     }
 
@@ -105,16 +107,17 @@ class MasterProbeTest {
     @Test
     void decodesMetadataVersionFromKnownAndLongerInfoReplies() throws Exception {
         assertThat(infoOf(info(new MooseVersion(3, 0, 117), 149, 121)))
-                .isEqualTo(new MasterInfo(new MooseVersion(3, 0, 117), 4711, true));
+                .isEqualTo(new MasterInfo(new MooseVersion(3, 0, 117), 4711, true, 1L << 40));
         assertThat(infoOf(info(new MooseVersion(4, 59, 2), 205, 125)))
-                .isEqualTo(new MasterInfo(new MooseVersion(4, 59, 2), 4711, true));
+                .isEqualTo(new MasterInfo(new MooseVersion(4, 59, 2), 4711, true, 1L << 40));
         assertThat(infoOf(info(new MooseVersion(5, 0, 1), 999, 125)))
-                .isEqualTo(new MasterInfo(new MooseVersion(5, 0, 1), 4711, true));
+                .isEqualTo(new MasterInfo(new MooseVersion(5, 0, 1), 4711, true, 1L << 40));
     }
 
     private static byte[] info(MooseVersion master, int bytes, int metaVersionOffset) {
         return ByteBuffer.allocate(bytes)
                 .putInt(master.toWire())
+                .putLong(28, 1L << 40)
                 .put(metaVersionOffset - 13, (byte) 2) // saved in the foreground
                 .putLong(metaVersionOffset, 4711)
                 .array();

@@ -18,6 +18,7 @@ final class TestChunkservers {
                 false,
                 connected ? Disks.REGULAR : Disks.NONE,
                 1 << (host - 1),
-                false);
+                false,
+                0);
     }
 }

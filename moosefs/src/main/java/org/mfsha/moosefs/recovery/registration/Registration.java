@@ -2,6 +2,7 @@ package org.mfsha.moosefs.recovery.registration;
 
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.Set;
 import org.mfsha.moosefs.wire.ChunkProgress;
@@ -25,6 +26,7 @@ public final class Registration {
      */
     private static final long SAME_ROUND = Duration.ofMillis(200).toNanos();
 
+    /** By this time, the master has added up the space again, even if {@link #observeSpace} cannot confirm that. */
     private static final long SPACE_DELAY =
             MooseConstants.SPACE_INTERVAL.plusMillis(100).toNanos();
 
@@ -121,6 +123,8 @@ public final class Registration {
     private Optional<Long> replicatingAt = Optional.empty();
     private Optional<Sample> firstCopies = Optional.empty();
     private boolean finished;
+    private boolean isSpaceCounted;
+    private boolean spaceKnown;
 
     private record Sample(long copies, long at) {}
 
@@ -179,6 +183,21 @@ public final class Registration {
         }
     }
 
+    /**
+     * Records whether the master's total space includes every connected chunkserver. The master adds it up once per
+     * second (matocsserv.c, matocsserv_calculate_space). The size of a shared disk changes all the time, so the total
+     * may lack less than half of the smallest chunkserver.
+     *
+     * @param list the list of the latest sample
+     */
+    public void observeSpace(ChunkserverList list, long totalBytes) {
+        LongSummaryStatistics sizes = list.servers().stream()
+                .filter(Chunkserver::connected)
+                .mapToLong(Chunkserver::totalBytes)
+                .summaryStatistics();
+        isSpaceCounted = sizes.getCount() > 0 && sizes.getMin() > 0 && sizes.getSum() - totalBytes < sizes.getMin() / 2;
+    }
+
     /** Records that the chunkserver with this {@link Chunkserver#endpoint} has no disk to scan. */
     public void hasLostAllDisks(String endpoint) {
         diskless.add(endpoint);
@@ -209,8 +228,9 @@ public final class Registration {
             writableAt = Optional.of(now);
         }
         finished |= complete && (!isRegistering() || stalledFor(now) >= stallTimeout());
-        boolean spaceKnown =
-                writableAt.filter(since -> now - since >= SPACE_DELAY).isPresent();
+        spaceKnown |= writableAt
+                .filter(since -> isSpaceCounted || now - since >= SPACE_DELAY)
+                .isPresent();
         return new Progress(
                 connected,
                 expected,

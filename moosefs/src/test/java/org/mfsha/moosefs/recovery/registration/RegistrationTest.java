@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.mfsha.moosefs.recovery.ClientPackets;
 import org.mfsha.moosefs.recovery.Scenario;
@@ -50,6 +51,36 @@ final class RegistrationTest {
 
     private static long nanos(long millis) {
         return Duration.ofMillis(millis).toNanos();
+    }
+
+    /** @param sizes of three connected chunkservers */
+    private boolean isSpaceKnown(long millis, long totalBytes, long... sizes) {
+        var version = new MooseVersion(4, 59, 2);
+        var list = LongStream.of(sizes)
+                .mapToObj(
+                        size -> new Chunkserver("10.0.0.1", 9422, version, true, false, Disks.REGULAR, 0, false, size))
+                .toList();
+        registration.observeSpace(new ChunkserverList(list), totalBytes);
+        return registration.progress(nanos(millis)).spaceKnown();
+    }
+
+    @Test
+    void knowsTheSpaceAsSoonAsTheTotalIncludesEveryChunkserver() {
+        sample(400, "+++", 0, true);
+        sample(410, "+++", 0, true);
+
+        assertThat(isSpaceKnown(420, 2, 9_000, 9_000, 100)).as("placeholders").isFalse();
+        assertThat(isSpaceKnown(430, 18_002, 9_000, 9_000, 100)).isFalse();
+        assertThat(isSpaceKnown(440, 18_002, 9_000, 9_000, 0)).as("scanning").isFalse();
+        assertThat(isSpaceKnown(450, 18_102, 9_010, 9_000, 100)).isTrue();
+        assertThat(isSpaceKnown(460, 18_102, 9_010, 9_000, 900)).isTrue();
+    }
+
+    @Test
+    void doesNotKnowTheSpaceWhileAChunkserverIsAwaited() {
+        sample(400, "++-", 0, true);
+
+        assertThat(isSpaceKnown(410, 18_000, 9_000, 9_000)).isFalse();
     }
 
     @Test
