@@ -54,6 +54,7 @@ public final class ConnectionMonitor implements LeaderTask {
     private final RetryUntilDone retries;
     private final LongSupplier currentEpoch;
     private final ChunkserverWatch chunkservers = new ChunkserverWatch(this::listChunkservers, BootClock.nanos());
+    private final MountStall mountStall = new MountStall();
     private List<ClientConnection> established = List.of();
     private long linkCheckDue;
     private boolean wasRecovering = true;
@@ -131,14 +132,17 @@ public final class ConnectionMonitor implements LeaderTask {
     }
 
     private void broadcastNow() throws IOException {
-        established = wasRecovering ? connections.established() : connections.recentlyEstablished();
+        Duration unresponsive = health.unresponsiveFor();
+        established = wasRecovering || unresponsive.isPositive()
+                ? connections.established()
+                : connections.recentlyEstablished();
         if (established.isEmpty()) {
             return; // mfsmaster may have just died. Keep the last list, which the next leader needs.
         }
         long epoch = currentEpoch.getAsLong();
         List<ClientConnection> expected = wasRecovering ? recovery.withAwaitedPeers(established) : established;
         // The kernel keeps connections established for a master that does not respond.
-        Duration stall = health.unresponsiveFor().plus(recovery.unresolvedOutage());
+        Duration stall = mountStall.update(unresponsive, established).plus(recovery.unresolvedOutage());
         broadcaster.publish(epoch, expected, stall, wasRecovering);
         if (!established.equals(resetsSuppressedTo)) {
             firewall.suppressResetsTo(established);

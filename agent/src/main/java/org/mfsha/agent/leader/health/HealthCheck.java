@@ -127,6 +127,9 @@ public final class HealthCheck implements LeaderTask, AutoCloseable {
         if (closed) {
             return Optional.empty();
         }
+        long startedAt = BootClock.nanos();
+        // If it were sampled only after a timeout, the CPU time from before a hang would count as progress during it.
+        hangDetector.recordCpuTime(cpuTime.get(), startedAt);
         connection = sendProbe(connection);
         responsive = connection.isPresent();
         if (responsive) {
@@ -140,7 +143,9 @@ public final class HealthCheck implements LeaderTask, AutoCloseable {
             onRecovered.run();
         }
         wasHung = hung;
-        return Optional.of(PROBE_INTERVAL);
+        // A pause after a timeout would delay the detection. After the detection, it lets the leadership end.
+        long elapsed = hung ? 0 : BootClock.nanos() - startedAt;
+        return Optional.of(Duration.ofNanos(Math.max(0, PROBE_INTERVAL.toNanos() - elapsed)));
     }
 
     @Override
