@@ -126,6 +126,7 @@ final class ProxyLoop {
     private final Semaphore relayed = new Semaphore(0);
     private final CountDownLatch handedOver = new CountDownLatch(1);
     private final Queue<Long> endedMounts = new ConcurrentLinkedQueue<>();
+    private final Queue<Long> silentMounts = new ConcurrentLinkedQueue<>();
     private final int maxDescriptors;
 
     private volatile ProxyReport report;
@@ -219,6 +220,11 @@ final class ProxyLoop {
     /** Makes the next tick call {@link RecoveryPolicy#mountEnded}. */
     void mountEnded(long session) {
         endedMounts.add(session);
+    }
+
+    /** Makes the next tick call {@link RecoveryPolicy#hostIsSilent}. */
+    void hostIsSilent(long session) {
+        silentMounts.add(session);
     }
 
     /** See {@link Recovery#watchHeldReplies}. */
@@ -474,6 +480,9 @@ final class ProxyLoop {
         connections.values().forEach(connection -> connection.tick(now));
         while (!endedMounts.isEmpty()) {
             policy.mountEnded(endedMounts.remove(), now);
+        }
+        while (!silentMounts.isEmpty()) {
+            policy.hostIsSilent(silentMounts.remove());
         }
         Optional<Long> heldSince = repliesHeldSince.get().filter(since -> now - since >= LONG_HOLD.toNanos());
         boolean unreachable = suspended || heldSince.isPresent();

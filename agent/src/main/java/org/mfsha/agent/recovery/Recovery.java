@@ -147,6 +147,7 @@ public final class Recovery implements AutoCloseable {
     private final LoanChannel loans;
     private final Duration writeTimeout;
     private final Duration replicationTimeout;
+    private final int agentPort;
     private final Pacing pacing;
     private final long outageStartNanos;
     private final KnownChunkservers chunkservers;
@@ -178,6 +179,7 @@ public final class Recovery implements AutoCloseable {
         this.pacing = pacing;
         this.writeTimeout = Duration.ofMillis(config.value(Key.CHUNKSERVER_WAIT_MILLIS));
         this.replicationTimeout = Duration.ofSeconds(config.value(Key.REPLICATIONS_DELAY_SECONDS));
+        this.agentPort = config.cluster().agentPort();
         this.outageStartNanos =
                 BootClock.nanos() - formerPeers.outage().orElse(UNKNOWN_OUTAGE).toNanos();
     }
@@ -350,6 +352,10 @@ public final class Recovery implements AutoCloseable {
     }
 
     private void runUntilComplete(Running current) throws InterruptedException {
+        var watch = new LostHostWatch(formerPeers.lostHost(), agentPort, mounts);
+        current.loop()
+                .ifPresent(
+                        loop -> Workers.startVirtual("watch-lost-host", () -> watch.run(loop::hostIsSilent, closed)));
         current.monitor().run(pacing);
         while (closed.getCount() > 0
                 && proxyFailure.isEmpty()

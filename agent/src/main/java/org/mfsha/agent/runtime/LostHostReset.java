@@ -3,20 +3,18 @@ package org.mfsha.agent.runtime;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.HostSilence;
+import org.mfsha.agent.cluster.HostSilence.State;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PeerTable;
@@ -32,16 +30,19 @@ import org.mfsha.node.storage.KnownChunkservers;
  * Resets this host's connections with the chunkserver on a node whose host has been lost. MooseFS itself waits for 10 s
  * in the master (matocsserv.c), and for 80 s in a chain of chunkservers (mainserv.c, writedata.c; 4.59.2).
  *
- * <p>A missing heartbeat may only mean that the agent has stopped, so the host's kernel must be silent too, and a
- * connection is reset only if TCP gets no reply on it. If the host is alive nevertheless, MooseFS reconnects and
- * repeats the unconfirmed writes, as after its own timeouts. Not thread-safe.
+ * <p>A missing heartbeat may only mean that the agent has stopped, so the host's kernel must be silent too
+ * ({@link HostSilence}), and a connection is reset only if TCP gets no reply on it. If the host is alive nevertheless,
+ * MooseFS reconnects and repeats the unconfirmed writes, as after its own timeouts. Not thread-safe.
  */
 final class LostHostReset {
     private static final Logger LOG = System.getLogger(LostHostReset.class.getName());
     private static final long IDLE_INTERVAL_MILLIS = 500;
-    private static final long INTERVAL_MILLIS = 50;
-    private static final int PROBE_TIMEOUT_MILLIS = 100;
-    private static final Duration MIN_SILENCE = Duration.ofSeconds(2);
+
+    /** A host is probed from this age of its last heartbeat on. An agent sends one every 0.5 s. */
+    private static final long OVERDUE_MILLIS = 550;
+
+    /** A peer counts for the quorum up to this age of its last heartbeat. That of a silent host is always older. */
+    private static final long VOTE_MILLIS = 1_000;
 
     /**
      * How long after a host's last reply its connections are reset. After this time, mfsmaster no longer directs
@@ -52,8 +53,16 @@ final class LostHostReset {
     /** The second retransmission follows the original segment after at least 0.6 s. */
     private static final int MIN_UNANSWERED = 2;
 
+    /**
+     * The rounds, of 0.15 s each, in which only mfsmaster's connection is reset. A write that fails before mfsmaster
+     * has lost the chunkserver gets the same chain again, and sleeps longer after each failure (writedata.c).
+     */
+    private static final int MASTER_ROUNDS = 2;
+
     private final int masterPort;
     private final Map<InetAddress, Long> answeredAt = new HashMap<>();
+    private final Map<InetAddress, HostSilence> probed = new HashMap<>();
+    private final Map<InetAddress, Integer> roundsLost = new HashMap<>();
     private final Set<Integer> dataPorts = new HashSet<>(Set.of(ChunkserverList.DEFAULT_PORT));
     private Set<TcpConnections.Entry> previous = Set.of();
 
@@ -66,21 +75,22 @@ final class LostHostReset {
     void run(Members members, PeerTable peers, KnownChunkservers servers, CountDownLatch failed, KnownConnections known)
             throws InterruptedException {
         Set<InetAddress> chunkservers = new HashSet<>(); // A new leader no longer lists a lost one.
-        Set<InetAddress> lost = Set.of();
-        while (!failed.await(lost.isEmpty() ? IDLE_INTERVAL_MILLIS : INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+        long delayMillis = IDLE_INTERVAL_MILLIS;
+        while (!failed.await(delayMillis, TimeUnit.MILLISECONDS)) {
+            ClusterConfig config = members.cluster();
             known.to(masterPort).stream()
                     .map(connection -> connection.client().getAddress())
-                    .filter(members.cluster()::hasNodeAt)
+                    .filter(config::hasNodeAt)
                     .forEach(chunkservers::add);
             servers.all().forEach(server -> dataPorts.add(server.port()));
-            lost = lostAddresses(members.cluster(), peers).stream()
-                    .filter(chunkservers::contains)
-                    .filter(host -> isSilent(
-                            new InetSocketAddress(host, members.cluster().agentPort())))
-                    .flatMap(servers::addressesOf)
-                    .collect(Collectors.toSet());
+            Set<InetAddress> overdue = new HashSet<>(overdueAddresses(config, peers));
+            overdue.retainAll(chunkservers);
+            Map<InetAddress, State> states = probe(overdue, config.agentPort());
             try {
-                resetConnections(lost);
+                resetConnections(overdue.stream()
+                        .filter(host -> states.get(host) == State.SILENT)
+                        .flatMap(servers::addressesOf)
+                        .collect(Collectors.toSet()));
             } catch (IOException e) {
                 LOG.log(
                         Level.WARNING,
@@ -88,7 +98,34 @@ final class LostHostReset {
                         e.getMessage());
                 var _ = failed.await(WATCH_MILLIS, TimeUnit.MILLISECONDS);
             }
+            delayMillis = states.values().stream().allMatch(State.RESPONDS::equals)
+                    ? millisUntilOverdue(config, peers, chunkservers)
+                    : HostSilence.PROBE_INTERVAL.toMillis();
         }
+    }
+
+    private Map<InetAddress, State> probe(Set<InetAddress> hosts, int agentPort) {
+        probed.keySet().retainAll(hosts);
+        Map<InetAddress, State> states = new HashMap<>();
+        for (InetAddress host : hosts) {
+            State state = probed.computeIfAbsent(host, _ -> new HostSilence())
+                    .probe(List.of(new InetSocketAddress(host, agentPort)));
+            if (state == State.RESPONDS) {
+                answeredAt.put(host, BootClock.nanos());
+            }
+            states.put(host, state);
+        }
+        return states;
+    }
+
+    /** Returns the time until the next heartbeat of a node with a chunkserver can be overdue. */
+    private static long millisUntilOverdue(ClusterConfig config, PeerTable peers, Set<InetAddress> chunkservers) {
+        return config.peers().stream()
+                .filter(peer -> peer.addresses().ipv4().stream().anyMatch(chunkservers::contains))
+                .flatMap(peer -> peers.of(new NodeId(peer.name())).stream())
+                .mapToLong(seen -> OVERDUE_MILLIS - seen.ageMillis())
+                .filter(millis -> millis > 0)
+                .reduce(IDLE_INTERVAL_MILLIS, Math::min);
     }
 
     private void resetConnections(Set<InetAddress> lost) throws IOException {
@@ -104,60 +141,52 @@ final class LostHostReset {
         }
     }
 
-    /**
-     * Tries to connect, and returns whether the host has neither accepted nor refused that for {@link #MIN_SILENCE}.
-     */
-    boolean isSilent(InetSocketAddress agent) {
-        try (var socket = new Socket()) {
-            socket.connect(agent, PROBE_TIMEOUT_MILLIS);
-        } catch (ConnectException _) {
-            // The refusal shows that only the agent has stopped.
-        } catch (IOException _) {
-            return !hasAnsweredWithin(agent.getAddress(), MIN_SILENCE);
-        }
-        answeredAt.put(agent.getAddress(), BootClock.nanos());
-        return false;
-    }
-
-    private boolean hasAnsweredWithin(InetAddress host, Duration time) {
+    private boolean hasAnsweredRecently(InetAddress host) {
         Long last = answeredAt.get(host);
-        return last != null && BootClock.nanos() - last < time.toNanos();
+        return last != null && BootClock.nanos() - last < TimeUnit.MILLISECONDS.toNanos(WATCH_MILLIS);
     }
 
     /** Returns nothing unless this node hears a quorum. Otherwise it may be the one that is cut off. */
-    private Set<InetAddress> lostAddresses(ClusterConfig config, PeerTable peers) {
-        Set<InetAddress> lost = new HashSet<>();
+    private Set<InetAddress> overdueAddresses(ClusterConfig config, PeerTable peers) {
+        Set<InetAddress> overdue = new HashSet<>();
         int votes = config.isVoter(config.self().name()) ? 1 : 0;
         for (Node peer : config.peers()) {
-            Optional<PeerTable.LastSeen> seen = peers.of(new NodeId(peer.name()));
-            if (seen.filter(PeerTable.LastSeen::isReachable).isPresent()) {
-                votes += config.isVoter(peer.name()) ? 1 : 0;
-            } else {
-                boolean recent =
-                        seen.filter(last -> last.ageMillis() < WATCH_MILLIS).isPresent();
+            long age = peers.of(new NodeId(peer.name()))
+                    .map(PeerTable.LastSeen::ageMillis)
+                    .orElse(Long.MAX_VALUE);
+            votes += age < VOTE_MILLIS && config.isVoter(peer.name()) ? 1 : 0;
+            if (age >= OVERDUE_MILLIS) {
                 // A host can keep running long after its agent has stopped, so the last reply of its kernel counts as
                 // well as the last heartbeat.
                 peer.addresses().ipv4().stream()
-                        .filter(host -> recent || hasAnsweredWithin(host, Duration.ofMillis(WATCH_MILLIS)))
-                        .forEach(lost::add);
+                        .filter(host -> age < WATCH_MILLIS || hasAnsweredRecently(host))
+                        .forEach(overdue::add);
             }
         }
-        return votes >= config.quorumSize() ? lost : Set.of();
+        return votes >= config.quorumSize() ? overdue : Set.of();
     }
 
     /**
-     * Returns the connections to reset. An attempt to connect is selected if it was already pending at the previous
-     * call.
+     * Returns the connections to reset in this round. An attempt to connect is selected if it was already pending in
+     * the previous one.
      */
     List<TcpConnections.Entry> select(Set<InetAddress> lost, List<TcpConnections.Entry> entries) {
+        roundsLost.keySet().retainAll(lost);
+        lost.forEach(host -> roundsLost.merge(host, 1, Integer::sum));
         List<TcpConnections.Entry> affected = entries.stream()
                 .filter(entry -> isAffected(entry.connection(), lost))
                 .toList();
         List<TcpConnections.Entry> selected = affected.stream()
+                .filter(entry -> isDue(entry.connection()))
                 .filter(entry -> entry.connecting() ? previous.contains(entry) : entry.unanswered() >= MIN_UNANSWERED)
                 .toList();
         previous = Set.copyOf(affected);
         return selected;
+    }
+
+    private boolean isDue(TcpConnections.Connection connection) {
+        return connection.local().getPort() == masterPort
+                || roundsLost.getOrDefault(connection.remote().getAddress(), 0) > MASTER_ROUNDS;
     }
 
     private boolean isAffected(TcpConnections.Connection connection, Set<InetAddress> lost) {

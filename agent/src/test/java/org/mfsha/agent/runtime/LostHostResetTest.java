@@ -29,20 +29,35 @@ final class LostHostResetTest {
         var alive = entry(50_001, "10.0.0.2", 9422, false, 1);
         var ssh = entry(50_002, "10.0.0.2", 22, false, 5);
         var otherHost = entry(50_003, "10.0.0.3", 9422, false, 5);
+        passRoundsOfMaster();
+
         assertThat(reset.select(LOST, List.of(data, master, alive, ssh, otherHost)))
                 .containsExactly(data, master);
+    }
+
+    private void passRoundsOfMaster() {
+        assertThat(reset.select(LOST, List.of())).isEmpty();
+        assertThat(reset.select(LOST, List.of())).isEmpty();
+    }
+
+    @Test
+    void selectsMastersConnectionBeforeThoseOfWritesEachTimeThatTheHostIsLost() {
+        var data = entry(50_000, "10.0.0.2", 9422, false, 2);
+        var master = entry(9420, "10.0.0.2", 50_000, false, 2);
+        for (int loss = 0; loss < 2; loss++) {
+            assertThat(reset.select(LOST, List.of(data, master))).containsExactly(master);
+            assertThat(reset.select(LOST, List.of(data))).isEmpty();
+            assertThat(reset.select(LOST, List.of(data))).containsExactly(data);
+            assertThat(reset.select(Set.of(), List.of())).isEmpty();
+        }
     }
 
     @Test
     void givesANewConnectionOneIntervalToBeEstablished() {
         var attempt = List.of(entry(50_000, "10.0.0.2", 9422, true, 0));
+        passRoundsOfMaster();
+
         assertThat(reset.select(LOST, attempt)).isEmpty();
         assertThat(reset.select(LOST, attempt)).isEqualTo(attempt);
-    }
-
-    @Test
-    void hostThatRefusesAConnectionIsNotSilent() {
-        assertThat(reset.isSilent(new InetSocketAddress(InetAddress.getLoopbackAddress(), 1)))
-                .isFalse();
     }
 }

@@ -191,6 +191,17 @@ public final class RecoveryPolicy {
     }
 
     /**
+     * Ends the waits of appends and truncations for a mount whose host does not respond, unless it has reconnected. The
+     * host may only be cut off, so the mount keeps its locks, and gets the protections of a late mount when it returns.
+     */
+    public void hostIsSilent(long session) {
+        sessions.hostIsSilent(session);
+        if (sessions.isUnreachable(session)) {
+            late.inherit(session);
+        }
+    }
+
+    /**
      * Handles a message from the client.
      *
      * @throws ProtocolException if the client has too many unanswered requests; the caller must close the connection

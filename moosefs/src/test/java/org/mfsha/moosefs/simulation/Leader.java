@@ -47,6 +47,8 @@ final class Leader {
      */
     record Predecessor(Set<Chunkserver> chunkservers, Set<Long> clients, Set<String> lostHost, long outageStart) {}
 
+    private static final long SPACE_BYTES = 1L << 40;
+
     private final Simulation simulation;
     private final Events events;
     private final Master master;
@@ -97,6 +99,22 @@ final class Leader {
         monitorChunks();
         poll();
         tick();
+        // After every second takeover, the absent mounts were on the lost host. No data may depend on when that is
+        // known.
+        long choice = now / MILLI % 4;
+        if (choice < 2) {
+            events.after(choice * 1_100 * MILLI, this::reportSilentHost);
+        }
+    }
+
+    private void reportSilentHost() {
+        for (Mount mount : simulation.mounts) {
+            if (master.isAlive() && (mount.isDead() || mount.remainingCut() > 0)) {
+                events.trace(0, () -> "the host of " + mount + " is silent");
+                simulation.count("silent hosts");
+                policy.hostIsSilent(mount.session);
+            }
+        }
     }
 
     /** Takes a connection whose session mfsmaster has just accepted, if the interposer lends it. */
@@ -169,6 +187,8 @@ final class Leader {
         if (!finished) {
             registration.observe(chunkservers(), master.chunks.progress(), events.now());
         }
+        ChunkserverList list = chunkservers();
+        registration.observeSpace(list, master.chunks.hasSpace() ? SPACE_BYTES * simulation.chunkservers.size() : 0);
         progress = registration.progress(events.now());
         if (progress.finished() && !finished) {
             events.trace(0, () -> "registration has finished");
@@ -193,7 +213,10 @@ final class Leader {
                                 version(),
                                 master.chunks.isConnected(server),
                                 false,
-                                Disks.REGULAR))
+                                Disks.REGULAR,
+                                0,
+                                false,
+                                SPACE_BYTES))
                         .toList(),
                 Collections.nCopies(master.chunks.placeholders, placeholder));
     }

@@ -31,7 +31,7 @@ final class AppendDelay {
     /** The conditions of a session for which appends to its open files may have to wait. */
     private enum Opener {
         NOT_CARRIED_OVER,
-        PENDING,
+        PENDING_AND_REACHABLE,
         PENDING_AND_PRESENT,
         PENDING_AND_AWAITED
     }
@@ -103,26 +103,28 @@ final class AppendDelay {
     }
 
     /**
-     * Returns whether an append stops waiting for absent mounts, because their time to reconnect has passed, or because
-     * its own mount is running out of threads. If one of them returns with buffered data, that write fails instead
-     * ({@link OvertakenWrites}).
+     * Returns whether an append stops waiting for absent mounts, because their hosts are silent, because their time to
+     * reconnect has passed, or because its own mount is running out of threads. If one of them returns with buffered
+     * data, that write fails instead ({@link OvertakenWrites}).
      */
     private boolean mustOvertake(Request append, long now) {
         long inode = Messages.inode(append.packet());
-        return sessions.haveHadTimeToReconnect(now)
-                && overtaken.hasRoomFor(inode)
+        boolean hadTime = sessions.haveHadTimeToReconnect(now);
+        return overtaken.hasRoomFor(inode)
                 && !sessions.isResending(append.session(), now)
                 && !bufferedWrites.affects(inode)
-                && locks.awaitsOnly(overtaken::isAbsent, inode)
+                && locks.awaitsOnly(
+                        owner -> overtaken.isAbsent(owner) && (hadTime || sessions.isUnreachable(owner)), inode)
                 && !hasOpener(inode, Opener.PENDING_AND_PRESENT, now)
-                && (waiting.getOrDefault(append.client(), 0) > MAX_WAITING_APPENDS
-                        || !hasOpener(inode, Opener.PENDING, now));
+                && ((hadTime && waiting.getOrDefault(append.client(), 0) > MAX_WAITING_APPENDS)
+                        || !hasOpener(inode, Opener.PENDING_AND_REACHABLE, now));
     }
 
     private boolean hasOpener(long inode, Opener condition, long now) {
         return blocked.isBlocked(inode, condition, inherited.openers(inode), session -> switch (condition) {
             case NOT_CARRIED_OVER -> !carriedOver.contains(session);
-            case PENDING -> sessions.isPending(session, now);
+            case PENDING_AND_REACHABLE ->
+                sessions.isPending(session, now) && !sessions.isUnreachable(session) && !sessions.hasDeparted(session);
             case PENDING_AND_PRESENT -> sessions.isPending(session, now) && !overtaken.isAbsent(session);
             case PENDING_AND_AWAITED ->
                 sessions.isPending(session, now) && (!sessions.hasDeparted(session) || !overtaken.hasRoomFor(inode));

@@ -150,7 +150,9 @@ public final class Caches {
                         inode,
                         Reader.DISCONNECTED,
                         inherited.readersOf(inode),
-                        session -> !sessions.isConnected(session) && !sessions.hasDeparted(session));
+                        session -> !sessions.isConnected(session)
+                                && !sessions.hasDeparted(session)
+                                && !sessions.isUnreachable(session));
     }
 
     /** Returns the message to send for a request. An old write's end must not direct others to a replaced chunk. */

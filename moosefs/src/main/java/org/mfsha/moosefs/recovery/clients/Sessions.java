@@ -2,9 +2,11 @@ package org.mfsha.moosefs.recovery.clients;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
@@ -73,6 +75,9 @@ public final class Sessions {
     /** For each session that has missed an earlier takeover too, the time since which its requests have failed. */
     private final Map<Long, Long> absentSince = new HashMap<>();
 
+    /** The sessions that have not been seen yet, and whose host does not respond. */
+    private final Set<Long> unreachable = new HashSet<>();
+
     private final long overloadIgnoredAt;
     private long stragglersGoneAt;
     private Optional<Suspension> lastSuspension = Optional.empty();
@@ -124,6 +129,18 @@ public final class Sessions {
     /** Returns whether the session {@link #hasDeparted}, and did so before the given time. */
     public boolean hasDepartedBefore(long id, long time) {
         return departedAt.getOrDefault(id, time) - time < 0;
+    }
+
+    /** Records that the session's host does not respond, unless the session has been seen since the takeover. */
+    public void hostIsSilent(long id) {
+        if (!sessions.containsKey(id)) {
+            unreachable.add(id);
+        }
+    }
+
+    /** Returns whether the session's {@link #hostIsSilent}, and the session has not been seen since. */
+    public boolean isUnreachable(long id) {
+        return unreachable.contains(id);
     }
 
     /** Records that the client has unmounted. */
@@ -282,6 +299,7 @@ public final class Sessions {
     }
 
     private void put(long id, Session session) {
+        unreachable.remove(id);
         sessions.put(id, session);
         if (sessions.size() > MAX_SESSIONS) {
             sessions.pollFirstEntry();

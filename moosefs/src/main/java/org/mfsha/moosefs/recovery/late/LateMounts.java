@@ -41,7 +41,7 @@ public final class LateMounts implements LateMountView {
     private final Set<Long> unrecovered = new LinkedHashSet<>();
     private final Map<Client, Connection> connections = new HashMap<>();
 
-    /** The sessions that were already absent before this takeover. */
+    /** The sessions that were already absent before this takeover, or were lost with the previous leader's host. */
     private final Set<Long> absentBefore = new HashSet<>();
 
     /** The sessions that have reconnected after the time in which a reachable mount does so. */
@@ -61,7 +61,7 @@ public final class LateMounts implements LateMountView {
         absentBefore.addAll(inherited.roster().disconnected());
     }
 
-    /** Records that the previous leader had not recovered this session either. */
+    /** Records that the previous leader had not recovered this session either, or that nothing waits for it. */
     public void inherit(long session) {
         absentBefore.add(session);
     }
