@@ -341,6 +341,7 @@ public final class Takeover {
         MasterLauncher launcher = host.launcher();
         Instant listeningAt = Instant.ofEpochMilli(System.currentTimeMillis());
         lease.onServing();
+        lifecycle.onListening();
 
         // The proxy admits the clients only when mfsmaster has their append reservations.
         AppendReservations restored = reservations.restore(takeover.reservations(), master.interposer());

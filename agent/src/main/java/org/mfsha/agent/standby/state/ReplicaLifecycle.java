@@ -36,6 +36,7 @@ public final class ReplicaLifecycle {
     private final AcknowledgedPositionFile acknowledged;
     private final PeerTable peers;
     private volatile ReplicaState state = new NoData();
+    private volatile boolean isListening;
     private volatile String notReadyReason = "starting";
     private volatile Optional<FollowedLeader> followedLeader = Optional.empty();
     private volatile Optional<PendingRollback> rollback = Optional.empty();
@@ -69,6 +70,24 @@ public final class ReplicaLifecycle {
         enter(new Hot(standby), NoData.class, OnDisk.class, Receiving.class, Hot.class);
     }
 
+    /** Records that the hot standby's takeover can no longer be undone, and that its mfsmaster listens. */
+    public void onListening() {
+        ReplicaThread.requireCurrent();
+        isListening = true;
+    }
+
+    /**
+     * Returns the entries that other nodes can fetch. A takeover counts as serving from {@link #onListening} on: its
+     * first replies wait for a standby, which can then fetch the takeover entries and connect while the leader's tasks
+     * are still starting.
+     */
+    public AvailableLog availableLog() {
+        ReplicaState current = state;
+        boolean hasTakenOver = isListening && current.equals(state);
+        AvailableLog log = current.availableLog();
+        return hasTakenOver ? new AvailableLog(log.lineage(), true, log.changelogs()) : log;
+    }
+
     /** Completes a takeover. */
     public void startServing(ActiveMaster master) {
         enter(new Serving(master), Hot.class);
@@ -95,6 +114,7 @@ public final class ReplicaLifecycle {
         if (!List.of(legalSources).contains(state.getClass())) {
             throw new IllegalStateException("the replica cannot change from " + state + " to " + next);
         }
+        isListening = false;
         state = next;
     }
 
