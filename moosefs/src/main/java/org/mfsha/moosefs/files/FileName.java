@@ -1,5 +1,6 @@
 package org.mfsha.moosefs.files;
 
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
@@ -23,5 +24,18 @@ public final class FileName {
             out.put((char) (ESCAPE_BASE + Byte.toUnsignedInt(in.get())));
         }
         return out.flip().toString();
+    }
+
+    /** Returns the bytes from which {@link #of} has made a name. */
+    public static byte[] bytes(String name) {
+        var bytes = new ByteArrayOutputStream(name.length());
+        name.codePoints().forEach(point -> {
+            if (point >= ESCAPE_BASE && point <= ESCAPE_BASE + 0xff) {
+                bytes.write(point - ESCAPE_BASE);
+            } else {
+                bytes.writeBytes(Character.toString(point).getBytes(StandardCharsets.UTF_8));
+            }
+        });
+        return bytes.toByteArray();
     }
 }

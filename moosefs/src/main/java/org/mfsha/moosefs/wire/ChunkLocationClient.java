@@ -1,12 +1,9 @@
 package org.mfsha.moosefs.wire;
 
 import java.io.IOException;
-import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
@@ -20,12 +17,8 @@ public final class ChunkLocationClient implements ChunkLocations, AutoCloseable 
     /** Identifies the session in mfsmaster's lists. No mount has this name, because it is not an absolute path. */
     static final String MOUNT_POINT = "mfsha: locations of chunks";
 
-    private static final int REGISTER = 400;
     private static final int GETATTR = 408;
     private static final int CHECK = 440;
-    private static final byte GET_RANDOM = 1;
-    private static final byte NEW_SESSION = 2;
-    private static final byte CLOSE_SESSION = 6;
     private static final byte WITH_PARTS = 1;
     private static final int MARKED_FOR_REMOVAL = 1;
     private static final int MAX_PAYLOAD_BYTES = 65_536;
@@ -34,14 +27,11 @@ public final class ChunkLocationClient implements ChunkLocations, AutoCloseable 
     private static final long MAX_CHUNKS_BY_LENGTH = 16_384;
 
     private final PacketChannel channel;
-    private final MooseVersion master;
-    private final Duration timeout;
-    private int session;
+    private final RootSession session;
 
-    private ChunkLocationClient(PacketChannel channel, MooseVersion master, Duration timeout) {
+    private ChunkLocationClient(PacketChannel channel, RootSession session) {
         this.channel = channel;
-        this.master = master;
-        this.timeout = timeout;
+        this.session = session;
     }
 
     /**
@@ -54,53 +44,15 @@ public final class ChunkLocationClient implements ChunkLocations, AutoCloseable 
     public static ChunkLocationClient open(
             PacketChannel.Connection connection, MooseVersion master, Optional<String> passwordDigest, Duration timeout)
             throws IOException {
-        var client = new ChunkLocationClient(new PacketChannel(connection, MAX_PAYLOAD_BYTES), master, timeout);
-        try {
-            client.register(passwordDigest);
-            return client;
-        } catch (IOException e) {
-            client.channel.close();
-            throw e;
-        }
-    }
-
-    private void register(Optional<String> passwordDigest) throws IOException {
-        byte[] response = new byte[0];
-        if (passwordDigest.isPresent()) {
-            channel.send(registration(GET_RANDOM, ByteBuffer.allocate(0)));
-            byte[] challenge = reply(REGISTER).bytes(Challenge.BYTES);
-            response = Challenge.response(challenge, HexFormat.of().parseHex(passwordDigest.get()));
-        }
-        byte[] name = (MOUNT_POINT + "\0").getBytes(StandardCharsets.US_ASCII);
-        // Without the explicit session 0, mfsmaster could continue that of a mount at the same address (iptosesid.c).
-        ByteBuffer body = ByteBuffer.allocate(18 + name.length + response.length)
-                .putInt(master.toWire())
-                .putInt(name.length)
-                .put(name)
-                .putInt(2)
-                .put(new byte[] {'/', 0})
-                .putInt(0)
-                .put(response);
-        channel.send(registration(NEW_SESSION, body));
-        PayloadReader reply = reply(REGISTER);
-        if (reply.remaining() == 1) {
-            throw new IOException("mfsmaster refused a session for the root directory with status " + reply.u8());
-        }
-        reply.skip(4); // version
-        session = reply.i32();
-    }
-
-    private static Packet registration(byte code, ByteBuffer body) {
-        byte[] magic = ReservationClient.REGISTER_MAGIC.getBytes(StandardCharsets.US_ASCII);
-        var payload = ByteBuffer.allocate(magic.length + 1 + body.capacity());
-        return new Packet(
-                REGISTER, payload.put(magic).put(code).put(body.clear()).array());
+        var channel = new PacketChannel(connection, MAX_PAYLOAD_BYTES);
+        return new ChunkLocationClient(
+                channel, RootSession.open(channel, master, MOUNT_POINT, passwordDigest, timeout));
     }
 
     @Override
     public Totals totals() throws IOException {
         channel.send(Packet.empty(Packet.INFO));
-        Packet info = receive(Packet.INFO);
+        Packet info = session.receive(Packet.INFO);
         var in = new PayloadReader("info from " + channel.peer(), info);
         in.skip(4 + 7 * 8 + 4 + 8 + 4); // version, use of resources, trash, sustained files
         return new Totals(in.u32(), MasterInfo.parse(info, channel.peer()).metaVersion());
@@ -150,7 +102,7 @@ public final class ChunkLocationClient implements ChunkLocations, AutoCloseable 
 
     @Override
     public List<List<Piece>> pieces(List<Position> positions) throws IOException {
-        boolean hasParts = master.major() > 3;
+        boolean hasParts = session.master().major() > 3;
         List<Packet> requests = new ArrayList<>();
         for (Position position : positions) {
             ByteBuffer payload = ByteBuffer.allocate(hasParts ? 13 : 12).putInt((int) position.inode());
@@ -184,7 +136,7 @@ public final class ChunkLocationClient implements ChunkLocations, AutoCloseable 
     }
 
     private PayloadReader replyAbout(int requestType, long inode) throws IOException {
-        PayloadReader in = reply(requestType);
+        PayloadReader in = session.reply(requestType);
         if (in.u32() != inode) {
             throw new ProtocolException(
                     channel.peer() + " did not reply to the query for inode " + inode + " in order");
@@ -192,30 +144,9 @@ public final class ChunkLocationClient implements ChunkLocations, AutoCloseable 
         return in;
     }
 
-    private PayloadReader reply(int requestType) throws IOException {
-        return new PayloadReader("reply from mfsmaster", receive(requestType));
-    }
-
-    /** Skips the keep-alives and the notifications that every session gets. */
-    private Packet receive(int requestType) throws IOException {
-        long deadline = System.nanoTime() + timeout.toNanos();
-        Optional<Packet> reply = Optional.empty();
-        while (reply.isEmpty()) {
-            long remaining = deadline - System.nanoTime();
-            if (remaining <= 0) {
-                throw new SocketTimeoutException("mfsmaster did not reply within " + timeout.toMillis() + " ms");
-            }
-            reply = channel.receive(Duration.ofNanos(remaining)).filter(packet -> packet.type() == requestType + 1);
-        }
-        return reply.get();
-    }
-
     /** Ends the session, and closes the connection. */
     @Override
     public void close() throws IOException {
-        try (channel) {
-            channel.send(registration(CLOSE_SESSION, ByteBuffer.allocate(4).putInt(session)));
-            var _ = receive(REGISTER); // mfsmaster may discard what it has not read when the connection ends.
-        }
+        session.close();
     }
 }
