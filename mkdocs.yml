@@ -39,6 +39,7 @@ nav:
           - docs/guide/change-settings.md
           - docs/guide/upgrade.md
           - docs/guide/backup.md
+          - docs/guide/undelete.md
       - Emergencies:
           - docs/guide/no-leader.md
           - docs/guide/troubleshooting.md

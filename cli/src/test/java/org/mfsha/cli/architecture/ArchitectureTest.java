@@ -297,7 +297,9 @@ final class ArchitectureTest {
                         "ParsedEntry",
                         "PathResolver",
                         "SessionTracker",
-                        "TolerantReader");
+                        "TolerantReader",
+                        // Reproduces attributes of files, for which no effect is declared.
+                        "TreeReplay");
     }
 
     @Test
