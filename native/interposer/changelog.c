@@ -132,6 +132,7 @@ static void interpret(const char *text, size_t length) {
     if (starts_line && entry_parse(text, length, &entry) && entry.version + 1 == status->end) {
         dependencies_add_entry(&entry);
         records_add_entry(&entry);
+        owners_add_entry(&entry);
         conversions_add_entry(&entry);
     } else {
         dependencies_add_barrier();

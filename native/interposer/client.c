@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Follows the requests of a client, and pairs each reply with its request. dependencies.c, records.c and
- * conversions.c need that.
+ * Follows the requests of a client, and pairs each reply with its request. dependencies.c, records.c, owners.c
+ * and conversions.c need that.
  *
  * A client is not trusted. Only the first bytes of a request and one byte of flags are read, and no length or number
  * in them is used as a size. If a client does anything that a mount does not do, its connection becomes opaque: all its
@@ -185,7 +185,7 @@ size_t client_limit_read(const struct client *client, size_t capacity) {
     return client->due_conversions > 0 && missing < capacity ? (size_t) missing : capacity;
 }
 
-/* Follows the requests in the bytes that mfsmaster has read. Of an opaque client, it only finds their ends. */
+/* Follows the requests in the bytes that mfsmaster has read. Of an opaque client, only owners.c gets them. */
 void client_scan_input(struct client *client, const uint8_t *bytes, size_t length) {
     while (length > 0) {
         const uint64_t missing = request_length(client) - client->received;
@@ -205,7 +205,9 @@ void client_scan_input(struct client *client, const uint8_t *bytes, size_t lengt
         bytes += step;
         length -= step;
         if (client->received == request_length(client)) {
-            if (client->phase != OPAQUE) {
+            if (type == CLTOMA_FUSE_WRITE_CHUNK) {
+                owners_on_request(client, client->received);
+            } else if (client->phase != OPAQUE) {
                 on_request(client, type, client->received);
             }
             client->received = 0;
@@ -239,6 +241,9 @@ int64_t client_scan_output(struct client *client, const struct iovec *part) {
     }
     const uint8_t *payload = (const uint8_t *) part->iov_base + HEADER_BYTES;
     const struct reply reply = {(uint32_t) type, payload, part->iov_len - HEADER_BYTES};
+    if (type == MATOCL_FUSE_WRITE_CHUNK && reply.length >= 4) {
+        owners_on_reply(client, (uint32_t) decode(payload, 4));
+    }
     if (client->phase == REGISTERING && type == MATOCL_FUSE_REGISTER) {
         on_registration_reply(client, reply);
         if (is_fenced(client, reply)) {

@@ -59,6 +59,8 @@ void connection_close(struct connection *connection) {
     main_loop_unpark(connection);
     if (connection->role == CHUNKSERVER) {
         replications_on_close(connection);
+    } else if (connection->role == CLIENT) {
+        owners_on_close(&connection->client);
     }
     connection->role = NO_CONNECTION;
 }

@@ -12,6 +12,7 @@
  * early_opens.c   determines whether an open for reading waits for its own entry
  * replications.c  reports which replications have ended
  * records.c       records the replies to changes of names, for the next leader
+ * owners.c        determines the possible owners of each chunk lock, for the next leader
  * conversions.c   makes mfsmaster log the conversions of flocks
  * chunkserver.c   defers single messages to a chunkserver, and refuses one whose address would move
  * admission.c     holds the registration of a chunkserver until the agent admits it
@@ -73,6 +74,7 @@ enum {
     CLTOMA_FUSE_READDIR = 428,
     CLTOMA_FUSE_OPEN = 430,
     CLTOMA_FUSE_READ_CHUNK = 432,
+    CLTOMA_FUSE_WRITE_CHUNK = 434,
     MATOCL_FUSE_WRITE_CHUNK = 435,
     CLTOMA_FUSE_APPEND_SLICE = 438,
     CLTOMA_FUSE_UNDEL = 458,
@@ -195,6 +197,26 @@ struct thread {
     struct request request; /* the request whose reply mfsmaster has not offered yet */
 };
 
+/* The number of one client's unanswered requests for chunk locks whose positions are listed. */
+#define MAX_WRITES 32
+
+/* Such a request. Used by owners.c. */
+struct write {
+    struct write *next;
+    struct write **link; /* the pointer to this element in its list; NULL if there is no request */
+    const struct client *client;
+    uint32_t id, inode, index;
+};
+
+/* A record has room for this many sessions after their count. */
+#define MAX_OWNERS (MAX_RECORDED_REPLY / 4 - 1)
+
+/* The sessions of which one owns a chunk lock. */
+struct owners {
+    uint32_t count;
+    uint32_t sessions[MAX_OWNERS];
+};
+
 /* Used by client.c. */
 struct client {
     enum { UNREGISTERED, REGISTERING, REGISTERED, OPAQUE } phase;
@@ -214,6 +236,10 @@ struct client {
 
     int due_conversions; /* the number of threads with CONVERSION_DUE */
     struct thread threads[MAX_THREADS];
+
+    /* Used by owners.c. While the client has unlisted requests, any_write stands for them at every position. */
+    struct write writes[MAX_WRITES], any_write;
+    uint64_t unlisted_writes;
 };
 
 /* Used by records.c. */
@@ -341,9 +367,16 @@ bool records_is_change(uint32_t type);
 void records_add_entry(const struct entry *entry);
 int64_t records_add_reply(uint32_t session, const struct request *request, struct reply reply);
 void records_add_receipt(uint32_t session, int64_t version);
+void records_add_owners(const struct entry *entry, const struct owners *owners);
 void records_expect_unmount(uint32_t session);
 void records_scan_input(struct metalogger *metalogger, const uint8_t *bytes, size_t length);
 void records_list_unsent(struct metalogger *metalogger, struct iovec parts[2]);
+
+/* owners.c */
+void owners_on_request(struct client *client, uint64_t length);
+void owners_on_reply(struct client *client, uint32_t id);
+void owners_on_close(struct client *client);
+void owners_add_entry(const struct entry *entry);
 
 /* conversions.c */
 void conversions_add_entry(const struct entry *entry);

@@ -3,6 +3,7 @@
  * Records the reply to each successful change of a name, together with its session and its changelog entry. The next
  * leader can then answer a resent request with its original reply; see docs/internals/recovery.md. The entry that
  * disconnects a session gets a record if the client has unmounted, so that the next leader does not wait for it.
+ * The entry that locks a chunk gets one with the result of owners.c.
  *
  * The records go into a ring in the memory that is shared with the agent. connection.c sends them to the standbys from
  * there. A missing record is safe, and a wrong one is not.
@@ -167,6 +168,19 @@ int64_t records_add_reply(uint32_t session, const struct request *request, struc
 /* Records that a session will not resend the request that has caused an entry. */
 void records_add_receipt(uint32_t session, int64_t version) {
     add_record(session, version, 0, NO_REPLY);
+}
+
+/*
+ * Records the possible owners of the lock that an entry grants. They take the place of a reply, as count:32 and
+ * session:32 for each, so that a standby which does not know such records accepts them (ReplyRecord.java).
+ */
+void records_add_owners(const struct entry *entry, const struct owners *owners) {
+    uint32_t fields[1 + MAX_OWNERS] = {htobe32(owners->count)};
+    for (uint32_t i = 0; i < owners->count; i++) {
+        fields[1 + i] = htobe32(owners->sessions[i]);
+    }
+    const struct reply list = {MATOCL_FUSE_WRITE_CHUNK, (const uint8_t *) fields, (1 + owners->count) * sizeof *fields};
+    add_record(0, entry->version, checksum_of(entry), list);
 }
 
 /*

@@ -7,6 +7,7 @@
 #include "../interposer/dependencies.c"
 #include "../interposer/early_opens.c"
 #include "../interposer/entry.c"
+#include "../interposer/owners.c"
 #include "../interposer/records.c"
 #include "check.h"
 
@@ -68,6 +69,7 @@ static void add_line(const char *line, size_t length) {
     if (parsed && entry.version + 1 == status->end) {
         dependencies_add_entry(&entry);
         records_add_entry(&entry);
+        owners_add_entry(&entry);
         conversions_add_entry(&entry);
     } else {
         dependencies_add_barrier();
@@ -135,6 +137,8 @@ static void run(const uint8_t *input, const uint8_t *end, bool is_split, struct 
         free(part.iov_base);
     }
     result->appends = appends;
+    owners_on_close(&client);
+    CHECK(writes_anywhere == NULL);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *input, size_t length) {

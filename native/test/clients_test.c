@@ -571,6 +571,87 @@ static void agent_takes_each_record_once_and_tolerates_any_count(void) {
     }
 }
 
+/* The owners of chunk locks */
+
+#define GRANT "2:1 0:8 30:8 1"
+
+/* Logs the lock of a chunk, and returns whether its record lists these sessions. "" stands for no record. */
+static bool has_owners(int inode, int index, const char *expected) {
+    char listed[128] = "";
+    take_records();
+    append("1|WRITE(%d,%d,0,0):30", inode, index);
+    if (take_records() > 0) {
+        const uint64_t count = decode(taken->reply, 4);
+        CHECK(is_record(taken, 0, next_version - 1) && be16toh(taken->reply_type) == MATOCL_FUSE_WRITE_CHUNK);
+        CHECK(count > 0 && be16toh(taken->reply_length) == 4 + 4 * count);
+        for (uint64_t i = 1; i <= count; i++) {
+            sprintf(listed + strlen(listed), i == 1 ? "%lu" : " %lu", decode(taken->reply + 4 * i, 4));
+        }
+    }
+    return strcmp(listed, expected) == 0;
+}
+
+static void lock_lists_the_sessions_with_an_unanswered_request_for_its_position(void) {
+    struct peer *other = second_mount();
+    CHECK(has_owners(20, 3, ""));
+    request(mount, CLTOMA_FUSE_WRITE_CHUNK, 1, "20 3 0:1");
+    request(mount, CLTOMA_FUSE_WRITE_CHUNK, 2, "20 3 0:1");
+    request(other, CLTOMA_FUSE_WRITE_CHUNK, 1, "20 4 0:1");
+    CHECK(has_owners(20, 3, "7") && has_owners(20, 4, "8") && has_owners(21, 3, ""));
+    request(other, CLTOMA_FUSE_WRITE_CHUNK, 2, "20 3 0:1");
+    offer(mount, MATOCL_FUSE_WRITE_CHUNK, 1, GRANT);
+    CHECK(has_owners(20, 3, "8 7"));
+    offer(mount, MATOCL_FUSE_WRITE_CHUNK, 2, "11:1");
+    CHECK(has_owners(20, 3, "8"));
+    CHECK(close(other->fd) == 0);
+    CHECK(has_owners(20, 3, ""));
+}
+
+static void lock_gets_no_record_if_an_opaque_client_may_own_it(void) {
+    struct peer *other = second_mount();
+    request(mount, CLTOMA_FUSE_WRITE_CHUNK, 1, "20 0 0:1");
+    request(mount, CLTOMA_FUSE_WRITE_CHUNK, 2, "21 0 0:1");
+    request(other, CLTOMA_FUSE_REGISTER, 0, RECONNECTION);
+    request(other, CLTOMA_FUSE_WRITE_CHUNK, 1, "20 0 0:1");
+    CHECK(has_owners(20, 0, "") && has_owners(21, 0, "7"));
+    offer(other, MATOCL_FUSE_WRITE_CHUNK, 1, GRANT);
+    CHECK(has_owners(20, 0, "7"));
+}
+
+static void client_with_unlisted_requests_may_own_every_lock_until_they_are_answered(void) {
+    request(second_mount(), CLTOMA_FUSE_WRITE_CHUNK, 1, "20 0 0:1");
+    for (uint32_t id = 1; id <= MAX_WRITES + 1; id++) {
+        CHECK(has_owners(20, 0, "8"));
+        request(mount, CLTOMA_FUSE_WRITE_CHUNK, id, "21 0 0:1");
+    }
+    offer(mount, MATOCL_FUSE_WRITE_CHUNK, 1, GRANT);
+    CHECK(has_owners(20, 0, "8 7"));
+    offer(mount, MATOCL_FUSE_WRITE_CHUNK, MAX_WRITES + 1, GRANT);
+    CHECK(has_owners(20, 0, "8"));
+}
+
+/* A mount with the option mfstimeout abandons a request, and reuses its ID. */
+static void reply_to_a_reused_id_does_not_hide_the_other_request(void) {
+    request(second_mount(), CLTOMA_FUSE_WRITE_CHUNK, 1, "20 0 0:1");
+    request(mount, CLTOMA_FUSE_WRITE_CHUNK, 1, "20 0 0:1");
+    request(mount, CLTOMA_FUSE_WRITE_CHUNK, 1, "21 0 0:1");
+    offer(mount, MATOCL_FUSE_WRITE_CHUNK, 1, GRANT);
+    CHECK(has_owners(20, 0, "8 7") && has_owners(21, 0, "7"));
+    offer(mount, MATOCL_FUSE_WRITE_CHUNK, 1, GRANT);
+    CHECK(has_owners(20, 0, "8") && has_owners(21, 0, ""));
+}
+
+static void lock_gets_no_record_if_its_sessions_do_not_fit(void) {
+    static struct client waiters[MAX_OWNERS + 1];
+    uint8_t bytes[MESSAGE_BYTES];
+    for (uint32_t i = 0; i <= MAX_OWNERS; i++) {
+        CHECK(i < MAX_OWNERS || has_owners(20, 0, "12 11 10 9 8 7 6 5 4 3 2 1"));
+        waiters[i] = (struct client) {.phase = REGISTERED, .session = i + 1};
+        client_scan_input(&waiters[i], bytes, build(bytes, CLTOMA_FUSE_WRITE_CHUNK, 1, "20 0 0:1"));
+    }
+    CHECK(has_owners(20, 0, ""));
+}
+
 /* The buffered changelog */
 
 /* Returns the number of entries that the file lacks, and checks the order of the others. */
@@ -817,6 +898,11 @@ int main(void) {
     RUN(overrun_of_the_ring_drops_only_whole_records);
     RUN(ordinary_metalogger_gets_no_records);
     RUN(agent_takes_each_record_once_and_tolerates_any_count);
+    RUN(lock_lists_the_sessions_with_an_unanswered_request_for_its_position);
+    RUN(lock_gets_no_record_if_an_opaque_client_may_own_it);
+    RUN(client_with_unlisted_requests_may_own_every_lock_until_they_are_answered);
+    RUN(reply_to_a_reused_id_does_not_hide_the_other_request);
+    RUN(lock_gets_no_record_if_its_sessions_do_not_fit);
     RUN(entry_is_written_after_its_record_and_before_mfsmaster_waits);
     RUN(entry_is_written_before_any_output_that_can_depend_on_it);
     RUN(full_buffer_keeps_all_entries_in_order);

@@ -83,6 +83,7 @@ static ssize_t limited_writev(int fd, const struct iovec *parts, int count) {
 #include "../interposer/entry.c"
 #include "../interposer/loans.c"
 #include "../interposer/main_loop.c"
+#include "../interposer/owners.c"
 #include "../interposer/records.c"
 #include "../interposer/replications.c"
 #define system_writev limited_writev

@@ -4,6 +4,7 @@
 #include "../interposer/dependencies.c"
 #include "../interposer/early_opens.c"
 #include "../interposer/entry.c"
+#include "../interposer/owners.c"
 #include "../interposer/records.c"
 #include "check.h"
 

@@ -79,8 +79,11 @@ enum Permitted {
             DEFECT, "an append waits 20 s longer, because a takeover has lost the end of a write", Permitted::mayLose),
     SNAPSHOT_LOCK(
             DEFECT,
-            "a write waits 81 s longer, because a snapshot and a takeover have left the owner of a chunk lock unknown",
-            OutageBounds::mayReplaceLeader),
+            "a write waits 81 s longer after a snapshot, because a takeover has no record of a chunk lock's owner",
+            fault -> OutageBounds.mayReplaceLeader(fault)
+                    && (mayLose(fault)
+                            || OutageBounds.restartsAllAgents(fault)
+                            || fault.replication() == Replication.PLAIN)),
     FULL_DISK_EXIT(
             MOOSEFS,
             "mfsmaster exits on the host whose disk the fault has filled",

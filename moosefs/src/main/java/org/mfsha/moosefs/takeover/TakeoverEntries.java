@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -26,6 +27,7 @@ import org.mfsha.moosefs.takeover.clients.MountTracker;
 import org.mfsha.moosefs.takeover.clients.OpenInodes;
 import org.mfsha.moosefs.takeover.clients.PresumedOpens;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
+import org.mfsha.moosefs.takeover.clients.ReplyRecords;
 import org.mfsha.moosefs.takeover.clients.SessionTracker;
 import org.mfsha.moosefs.takeover.clients.UnansweredChanges;
 import org.mfsha.moosefs.takeover.commands.ChunkLock;
@@ -328,6 +330,16 @@ public final class TakeoverEntries implements AutoCloseable {
         replyRecords = records;
     }
 
+    /** Takes the owners of chunk locks from these records, for the entries so far and for later ones. */
+    public void useOwnerRecords(ReplyRecords records) {
+        locks.useOwnerRecords(records);
+    }
+
+    /** See {@link ChunkLockTracker#countAbandoned}. */
+    public long countAbandonedLocks(long sinceVersion, long untilSeconds) {
+        return locks.countAbandoned(sinceVersion, untilSeconds);
+    }
+
     /**
      * Returns the entries to append for a takeover at the given time. Most of them get a timestamp that is not earlier
      * than that of the last entry. The entries about chunks get this host's current time instead, because mfsmaster
@@ -363,7 +375,7 @@ public final class TakeoverEntries implements AutoCloseable {
             if (unlock) {
                 texts.add(nowSeconds + "|" + UNLOCK.format(lock.chunkId()));
             } else {
-                writes.add(openWrite(lock, seconds));
+                writes.add(openWrite(lock, seconds, lost));
             }
         }
         if (lost.mayExist()) {
@@ -412,7 +424,7 @@ public final class TakeoverEntries implements AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    private OpenWrite openWrite(ChunkLock lock, long nowSeconds) {
+    private OpenWrite openWrite(ChunkLock lock, long nowSeconds, LostTail lost) {
         long grantedSeconds = lock.lockedUntilSeconds() - ChunkLockTracker.LOCK_SECONDS;
         // The age is measured on the previous master's clock, which may differ from this host's.
         long ageSeconds = Math.max(0, lastSeconds - grantedSeconds);
@@ -425,7 +437,9 @@ public final class TakeoverEntries implements AutoCloseable {
                 locks.previousLength(lock),
                 Duration.ofSeconds(Math.max(0, InheritedState.MAX_WRITE_SECONDS - ageSeconds)),
                 Duration.ofSeconds(Math.min(ChunkLockTracker.LOCK_SECONDS, lock.lockedUntilSeconds() - nowSeconds)),
-                grantedSeconds);
+                grantedSeconds,
+                // A lost entry may have given the lock to another session.
+                lost.mayHaveReachedClients() ? Optional.empty() : locks.ownersOf(lock));
     }
 
     private InheritedState inherited(List<OpenWrite> writes, UnansweredChanges unanswered, long nowSeconds) {

@@ -3,11 +3,17 @@ package org.mfsha.moosefs.wire;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Names the session that has caused a changelog entry, and the reply that mfsmaster gave it. This is mfsha's own
  * message, which the interposer adds to a standby's metalogger connection ({@code native/interposer/records.c}). Its
  * payload is {@code version:64 session:32 checksum:32 type:16 length:16}, and 52 bytes for the reply. Immutable.
+ *
+ * <p>The record of a {@code WRITE} entry has the {@link #owners} of its chunk lock in place of the reply, and the
+ * session 0. Release 0.7.0 stores and forwards it like any other, and never asks for the record of such an entry.
  *
  * @param version the version of the entry
  * @param checksum {@link String#hashCode} of the entry's text. After a takeover, another entry can have that version
@@ -27,6 +33,20 @@ public record ReplyRecord(long version, long session, int checksum, int thread, 
 
     /** The length of the message, including its header. */
     public static final int BYTES = HEADER_BYTES + REPLY_OFFSET + MAX_REPLY_BYTES;
+
+    /** The number of sessions that fit into a record after their count. */
+    public static final int MAX_OWNERS = MAX_REPLY_BYTES / Integer.BYTES - 1;
+
+    /** Marks a list of owners. It is MATOCL_FUSE_WRITE_CHUNK, which is never recorded as a reply. */
+    private static final int OWNERS_TYPE = 435;
+
+    /** Creates the record that the interposer makes for the entry of a chunk lock. */
+    public static ReplyRecord ofOwners(long version, int checksum, Set<Long> owners) {
+        ByteBuffer list =
+                ByteBuffer.allocate((1 + owners.size()) * Integer.BYTES).putInt(owners.size());
+        owners.forEach(owner -> list.putInt(owner.intValue()));
+        return new ReplyRecord(version, 0, checksum, owners.size(), Optional.of(new Packet(OWNERS_TYPE, list.array())));
+    }
 
     /**
      * Decodes the message that starts with its header at an offset. The array must have {@link #BYTES} from there on.
@@ -63,6 +83,16 @@ public record ReplyRecord(long version, long session, int checksum, int thread, 
     /** Returns whether this record belongs to the entry with its version that has the given text. */
     public boolean belongsTo(String entryText) {
         return checksum == entryText.hashCode();
+    }
+
+    /** Returns the sessions of which one has got the entry's chunk lock; empty for any other kind of record. */
+    public Optional<Set<Long>> owners() {
+        return reply.filter(
+                        list -> list.type() == OWNERS_TYPE && list.payload().length == (1L + thread) * Integer.BYTES)
+                .map(list -> IntStream.rangeClosed(1, thread)
+                        .map(index -> ByteBuffer.wrap(list.payload()).getInt(index * Integer.BYTES))
+                        .mapToObj(Integer::toUnsignedLong)
+                        .collect(Collectors.toUnmodifiableSet()));
     }
 
     /** Returns this record as it is after its receipt. */

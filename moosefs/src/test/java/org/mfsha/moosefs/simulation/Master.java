@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -357,6 +358,9 @@ final class Master {
             state.chunk(id).owner = owner;
             state.chunk(id).ownerInode = inode;
         });
+        if (request.packet.type() == Wire.WRITE_CHUNK) {
+            recordOwners(owner, old);
+        }
         if (old == 0) {
             simulation.ledger.chunkCreated(inode, servers.size());
         } else if (!inPlace) {
@@ -382,6 +386,17 @@ final class Master {
             });
             refuse(request, id, Wire.NOTDONE);
         });
+    }
+
+    /** The interposer records the waiting writers with the owner (owners.c). Some of its records are missing. */
+    private void recordOwners(long owner, long chunkId) {
+        Set<Long> sessions = new HashSet<>(Set.of(owner));
+        waiters.stream()
+                .filter(waiter -> waiter.chunkId == chunkId && waiter.request.packet.type() == Wire.WRITE_CHUNK)
+                .forEach(waiter -> sessions.add(waiter.request.connection.mount.session));
+        if (changelog.size() % 5 != 0) {
+            changelog.add(changelog.removeLast().withOwners(sessions));
+        }
     }
 
     /** fs_writeend, which does not check who holds the lock. */

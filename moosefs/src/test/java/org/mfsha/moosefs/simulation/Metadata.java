@@ -18,8 +18,17 @@ final class Metadata {
      *
      * @param inode the file that loses an acknowledged change with this entry; 0 for none
      * @param storedAt when the standby has it
+     * @param owners the sessions that the interposer has recorded for a chunk lock; none if there is no record
      */
-    record Entry(String text, int inode, long storedAt, Consumer<Metadata> change) {}
+    record Entry(String text, int inode, long storedAt, Consumer<Metadata> change, Set<Long> owners) {
+        Entry(String text, int inode, long storedAt, Consumer<Metadata> change) {
+            this(text, inode, storedAt, change, Set.of());
+        }
+
+        Entry withOwners(Set<Long> sessions) {
+            return new Entry(text, inode, storedAt, change, sessions);
+        }
+    }
 
     static final class File {
         final TreeMap<Integer, Long> chunks = new TreeMap<>();

@@ -24,6 +24,7 @@ final class RecoverySimulationTest {
                 .containsKeys(
                         "switchovers",
                         "snapshots",
+                        "locks with recorded owners",
                         "truncations",
                         "chunks repaired or erased",
                         "takeover entries ROLLBACK",

@@ -55,6 +55,8 @@ final class RecoveryVariantsTest {
             locks.ChunkLocks, waitOf, admitsSnapshot, true, WRITES_SURVIVE, -1499
             # A live owner's lock is not released.
             locks.InheritedLocks, mayUnlock, isEmpty, true, SNAPSHOTS_DO_NOT_CHANGE, -499
+            # The record of a lock names its owner.
+            takeover.clients.InheritedState, possibleOwners, mayBeOwnedBy, false, SNAPSHOTS_DO_NOT_CHANGE, -499
             # A truncation waits for other mounts' caches.
             caches.Caches, delaysTruncation, reachesAllCaches, true, NO_STALE_READ, -798
             # A small site has placeholder chunkservers.

@@ -25,6 +25,7 @@ import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.simulation.Application.Kind;
 import org.mfsha.moosefs.simulation.Metadata.Entry;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
+import org.mfsha.moosefs.takeover.clients.ReplyRecords;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
@@ -391,7 +392,9 @@ final class Simulation {
         List<Entry> stored = new ArrayList<>();
         for (Entry entry : old.changelog) {
             if (switchover || entry.storedAt() <= events.now()) {
-                stored.add(new Entry(entry.text(), entry.inode(), 0, entry.change()));
+                // After a takeover that may lack acknowledged entries, the earlier records no longer count.
+                Set<Long> owners = switchover || settings.synchronous() ? entry.owners() : Set.of();
+                stored.add(new Entry(entry.text(), entry.inode(), 0, entry.change(), owners));
             } else {
                 events.trace(entry.inode(), () -> "lost: " + entry.text());
                 ledger.expectErrors(); // Chunkservers may have executed it.
@@ -484,8 +487,14 @@ final class Simulation {
             Set<Long> carriedOver,
             Leader.Predecessor predecessor) {
         events.trace(0, () -> "the next mfsmaster listens");
+        var ownerRecords = new ReplyRecords();
         try (TakeoverEntries planner = TakeoverEntries.from(CHECKPOINT, START_SECONDS)) {
+            planner.useOwnerRecords(ownerRecords);
             for (Entry entry : stored) {
+                if (!entry.owners().isEmpty()) {
+                    ownerRecords.add(ReplyRecord.ofOwners(
+                            planner.nextVersion(), entry.text().hashCode(), entry.owners()));
+                }
                 planner.accept(new ChangelogEntry(planner.nextVersion(), entry.text()));
             }
             if (!planner.unrecognized().isEmpty()) {
@@ -506,6 +515,9 @@ final class Simulation {
                     names.map(SharedNames::recordsAtTakeover).orElse(Map.of());
             planner.useReplyRecords(complete ? records : Map.of());
             TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), wallSeconds(), lost);
+            plan.inherited().writes().stream()
+                    .filter(write -> write.owners().isPresent())
+                    .forEach(_ -> count("locks with recorded owners"));
             plan.entries().stream()
                     .filter(entry -> !entry.text().contains("CHUNKADD")) // A thousand chunks that no file uses.
                     .forEach(entry -> stored.add(takeoverEntry(entry)));

@@ -351,6 +351,7 @@ public final class ReplicaBuilder {
                     throw new CancellationException("the files of the replica were replaced while it was loading");
                 }
             });
+            standby.useOwnerRecords(peers.records());
             complete = true;
             return standby;
         } finally {

@@ -49,7 +49,7 @@ public final class LogFetchClient {
     }
 
     /** Returns this node's reply records. */
-    ReplyRecords records() {
+    public ReplyRecords records() {
         return records;
     }
 

@@ -24,9 +24,9 @@ import org.mfsha.moosefs.wire.Packet;
 /**
  * Resolves the chunk locks that the previous master granted and that were still held at the takeover.
  *
- * <p>The changelog does not name a lock's owner; any session that had the file open is a possible owner. The locks stay
- * in force in the new master, so snapshots, replication and the file test loop respect them. A lock ends in one of
- * three ways:
+ * <p>The possible owners of a lock are the sessions that the interposer has recorded, or else all that had the file
+ * open. The locks stay in force in the new master, so snapshots, replication and the file test loop respect them. A
+ * lock ends in one of three ways:
  *
  * <ol>
  *   <li>The owner ends its write. This is the usual case.
@@ -134,12 +134,12 @@ final class InheritedLocks {
         long[] sessions =
                 inherited.sessions().stream().mapToLong(id -> id).sorted().toArray();
         // Thousands of mounts may write to one file, so the owners of similar locks are computed only once.
-        Map<List<Long>, SessionSet> owners = new HashMap<>();
+        Map<List<Object>, SessionSet> owners = new HashMap<>();
         for (OpenWrite write : inherited.writes()) {
             long writerNanos = Math.min(
                     write.writerTimeout().toNanos(), changelogComplete ? Long.MAX_VALUE : UNCERTAIN_WRITER_TIMEOUT);
             SessionSet possibleOwners = owners.compute(
-                    List.of(write.inode(), write.grantedSeconds()),
+                    List.of(write.inode(), write.grantedSeconds(), write.owners()),
                     (_, known) ->
                             known != null ? known.copy() : new SessionSet(sessions, inherited.possibleOwners(write)));
             var lock = new Lock(write, possibleOwners, now + writerNanos, now);
@@ -236,8 +236,15 @@ final class InheritedLocks {
                 && now - snapshotsWaitUntil < 0
                 && bySlot.values().stream()
                         .filter(lock -> lock.state == State.HELD && canBeFenced(lock))
-                        .anyMatch(lock -> lock.blocksWriter || !sessions.haveHadTimeToReconnect(now));
+                        .anyMatch(lock -> lock.blocksWriter || mayBeRequestedAgain(lock, sessions, now));
         return takeoversInFlight.isEmpty() && !writesWait;
+    }
+
+    /** An absent owner counts even if its host is silent, so that the appends which overtake it get the lock first. */
+    private static boolean mayBeRequestedAgain(Lock lock, Sessions sessions, long now) {
+        return !sessions.haveHadTimeToReconnect(now)
+                && lock.possibleOwners.stream()
+                        .anyMatch(owner -> !sessions.isConnected(owner) || sessions.isCatchingUp(owner, now));
     }
 
     /** Marks every locked chunk as possibly shared, because it is unknown which files the snapshot contains. */

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.PrimitiveIterator;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -54,6 +55,7 @@ public final class InheritedState {
      * @param writerTimeout from the takeover until the writer has certainly stopped
      * @param lockTimeout from the takeover until the lock expires by itself
      * @param grantedSeconds the timestamp of the entry that locked the chunk
+     * @param owners the sessions that had requested the lock when it was granted; empty if they are unknown
      */
     public record OpenWrite(
             long chunkId,
@@ -64,7 +66,36 @@ public final class InheritedState {
             long previousLength,
             Duration writerTimeout,
             Duration lockTimeout,
-            long grantedSeconds) {
+            long grantedSeconds,
+            Optional<Set<Long>> owners) {
+        /** Creates a write that any session may have started. */
+        public OpenWrite(
+                long chunkId,
+                long inode,
+                long index,
+                boolean shared,
+                boolean empty,
+                long previousLength,
+                Duration writerTimeout,
+                Duration lockTimeout,
+                long grantedSeconds) {
+            this(
+                    chunkId,
+                    inode,
+                    index,
+                    shared,
+                    empty,
+                    previousLength,
+                    writerTimeout,
+                    lockTimeout,
+                    grantedSeconds,
+                    Optional.empty());
+        }
+
+        private boolean mayBeOwnedBy(long session) {
+            return owners.isEmpty() || owners.get().contains(session);
+        }
+
         /** Returns whether inode and index are known. */
         public boolean isLocated() {
             return inode != 0;
@@ -279,6 +310,7 @@ public final class InheritedState {
             return sessions.stream();
         }
         return openers(write.inode())
+                .filter(session -> write.mayBeOwnedBy(session))
                 .filter(session -> write.grantedSeconds() <= absentAfter.getOrDefault(session, Long.MAX_VALUE));
     }
 

@@ -5,8 +5,11 @@ import java.lang.System.Logger.Level;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.wire.ProtocolException;
 import org.mfsha.moosefs.wire.ReplyRecord;
 
@@ -26,17 +29,18 @@ public final class ReplyRecords {
     private final long[] versions = new long[CAPACITY];
     private long count;
 
+    private final OwnerRecords owners = new OwnerRecords();
     private Supplier<byte[]> localMaster = () -> new byte[0];
 
     /** Adds a record or a receipt. Each may arrive more than once. */
-    public void add(ReplyRecord added) {
-        store(added.version(), added.encode(), 0);
-    }
-
-    private synchronized void store(long version, byte[] messages, int offset) {
+    public synchronized void add(ReplyRecord added) {
+        if (added.owners().isPresent()) {
+            owners.add(added);
+            return;
+        }
         int slot = (int) (count++ % CAPACITY);
-        versions[slot] = version;
-        System.arraycopy(messages, offset, encoded, slot * ReplyRecord.BYTES, ReplyRecord.BYTES);
+        versions[slot] = added.version();
+        System.arraycopy(added.encode(), 0, encoded, slot * ReplyRecord.BYTES, ReplyRecord.BYTES);
     }
 
     /**
@@ -46,7 +50,7 @@ public final class ReplyRecords {
      */
     public void addAll(byte[] messages) throws ProtocolException {
         for (int offset = 0; offset + ReplyRecord.BYTES <= messages.length; offset += ReplyRecord.BYTES) {
-            store(ReplyRecord.decode(messages, offset).version(), messages, offset);
+            add(ReplyRecord.decode(messages, offset));
         }
     }
 
@@ -73,11 +77,22 @@ public final class ReplyRecords {
         if (entries == 0) {
             return List.of();
         }
-        return List.copyOf(select(version -> version >= firstVersion && version - firstVersion < entries)
-                .values());
+        Map<Long, ReplyRecord> replies = select(version -> version >= firstVersion && version - firstVersion < entries);
+        return Stream.concat(replies.values().stream(), owners.of(firstVersion, entries).stream())
+                .toList();
     }
 
-    /** Returns a copy of all records, by the versions of their entries. */
+    /**
+     * Returns the sessions of which one has got the chunk lock of an entry; empty without a record. Runs in constant
+     * time, and does not {@link #readLocalMaster}.
+     *
+     * @param checksum see {@link ReplyRecord#checksum}
+     */
+    public synchronized Optional<Set<Long>> ownersOf(long version, int checksum) {
+        return owners.ownersOf(version, checksum);
+    }
+
+    /** Returns a copy of all records other than those of owners, by the versions of their entries. */
     public synchronized Map<Long, ReplyRecord> snapshot() {
         return select(_ -> true);
     }

@@ -1,5 +1,8 @@
 package org.mfsha.moosefs.takeover.commands;
 
+import java.util.Optional;
+import java.util.Set;
+
 /**
  * A chunk lock held by an unfinished operation.
  *
@@ -8,8 +11,24 @@ package org.mfsha.moosefs.takeover.commands;
  * @param inode the file for which the chunk was locked; 0 if unknown
  * @param index the chunk's position in that file, counted from 0
  * @param lockedUntilSeconds the last second in which the lock is valid, in seconds since 1970
+ * @param grant the entry that has locked it
  */
-public record ChunkLock(long chunkId, Cause cause, long inode, long index, long lockedUntilSeconds) {
+public record ChunkLock(long chunkId, Cause cause, long inode, long index, long lockedUntilSeconds, Grant grant) {
+    /** Creates a lock whose entry is unknown. */
+    ChunkLock(long chunkId, Cause cause, long inode, long index, long lockedUntilSeconds) {
+        this(chunkId, cause, inode, index, lockedUntilSeconds, Grant.UNKNOWN);
+    }
+
+    /**
+     * Identifies the entry of a lock for {@link LockOwners}.
+     *
+     * @param isRenewal whether the chunk was locked already, so that this entry's record does not name all owners
+     * @param owners the possible owners, if they were known when the entry arrived
+     */
+    public record Grant(long version, int checksum, boolean isRenewal, Optional<Set<Long>> owners) {
+        private static final Grant UNKNOWN = new Grant(0, 0, true, Optional.empty());
+    }
+
     /** The reason for a chunk lock. Each kind of lock lasts 120 s (chunks.c, LOCKTIMEOUT). */
     public enum Cause {
         /** A client requested the chunk for writing. */

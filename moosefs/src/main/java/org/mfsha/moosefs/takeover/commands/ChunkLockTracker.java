@@ -16,12 +16,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogOperation.OnChunks;
+import org.mfsha.moosefs.files.ChangelogOperation.OnSessions;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.RecentWrite;
 import org.mfsha.moosefs.takeover.clients.OpenInodes;
+import org.mfsha.moosefs.takeover.clients.ReplyRecords;
 import org.mfsha.moosefs.takeover.tracking.ReservationDetector;
 import org.mfsha.moosefs.takeover.tracking.TolerantReader;
 import org.mfsha.moosefs.takeover.tracking.Tracker;
@@ -86,6 +88,7 @@ public final class ChunkLockTracker implements Tracker {
             .thenComparingLong(ChunkLock::chunkId));
 
     private final OpenInodes openInodes;
+    private final LockOwners owners = new LockOwners();
     private final RecentCloses closes = new RecentCloses();
     private final ReservationDetector reservation = new ReservationDetector();
 
@@ -178,6 +181,10 @@ public final class ChunkLockTracker implements Tracker {
             }
             case NONE, FLOCK, POSIX_LOCK -> {}
         }
+        if (entry.operation().onSessions() == OnSessions.SKIP_ID) {
+            // A takeover reserves session ids if it may have lost acknowledged entries (TakeoverEntries.plan).
+            owners.forgetBefore(entry.unparsed().version());
+        }
         lastLength = entry.operation().onChunks() == OnChunks.SET_LENGTH ? entry.number(1) : 0;
         removeExpired(entry.timestampSeconds());
     }
@@ -185,6 +192,7 @@ public final class ChunkLockTracker implements Tracker {
     @Override
     public void acceptUnknown(ChangelogEntry entry) {
         locks.replaceAll((_, lock) -> withCause(ChunkLock.Cause.UNKNOWN, lock));
+        owners.forgetBefore(entry.version());
         unshared.clear();
         unlockedAtSeconds.clear();
         sawUnknownEntry = true;
@@ -221,6 +229,41 @@ public final class ChunkLockTracker implements Tracker {
         return Stream.concat(untracked.stream(), locks.values().stream())
                 .filter(lock -> lock.lockedUntilSeconds() >= nowSeconds)
                 .toList();
+    }
+
+    /** Takes the owners of the locks from these records. */
+    public void useOwnerRecords(ReplyRecords records) {
+        owners.use(records);
+    }
+
+    /**
+     * Returns the sessions that may own a lock according to the interposer; empty if any session may. The result is
+     * valid only if the changelog has every acknowledged entry.
+     */
+    public Optional<Set<Long>> ownersOf(ChunkLock lock) {
+        return owners.of(lock.grant());
+    }
+
+    /**
+     * Counts the write locks that may belong to a removed session, and that a takeover would therefore release. Without
+     * a record of its owners, that is known only for a lock whose file no session has open.
+     *
+     * @param sinceVersion earlier locks are ignored
+     * @param untilSeconds locks that expire before this time are ignored
+     */
+    public long countAbandoned(long sinceVersion, long untilSeconds) {
+        return locks.values().stream()
+                .filter(lock -> lock.grant().version() >= sinceVersion && lock.lockedUntilSeconds() >= untilSeconds)
+                .filter(this::isAbandoned)
+                .count();
+    }
+
+    private boolean isAbandoned(ChunkLock lock) {
+        return hasAllOpenFiles()
+                && (lock.cause() == ChunkLock.Cause.WRITE || lock.cause() == ChunkLock.Cause.SHARED_WRITE)
+                && ownersOf(lock)
+                        .map(sessions -> !sessions.stream().allMatch(owner -> openInodes.isOpen(owner, lock.inode())))
+                        .orElseGet(() -> openInodes.sessionsHolding(lock.inode(), 1) == 0);
     }
 
     /** Returns the chunks whose writes ended shortly before the given time or have not ended, oldest first. */
@@ -324,9 +367,12 @@ public final class ChunkLockTracker implements Tracker {
 
     private void lock(ParsedEntry entry, ChunkLock.Cause cause) throws MetadataException {
         long chunkId = entry.numericResult();
-        remove(chunkId); // Moves the chunk to the end of the insertion order.
+        ChunkLock previous = remove(chunkId); // Moves the chunk to the end of the insertion order.
+        ChunkLock.Grant grant = previous == null || previous.lockedUntilSeconds() < entry.timestampSeconds()
+                ? owners.first(entry.unparsed())
+                : owners.renewal(entry.unparsed(), previous.grant());
         long until = entry.timestampSeconds() + LOCK_SECONDS;
-        add(new ChunkLock(chunkId, cause, entry.number(0), entry.number(1), until));
+        add(new ChunkLock(chunkId, cause, entry.number(0), entry.number(1), until, grant));
     }
 
     private void add(ChunkLock lock) {
@@ -350,7 +396,8 @@ public final class ChunkLockTracker implements Tracker {
     }
 
     private static ChunkLock withCause(ChunkLock.Cause cause, ChunkLock lock) {
-        return new ChunkLock(lock.chunkId(), cause, lock.inode(), lock.index(), lock.lockedUntilSeconds());
+        return new ChunkLock(
+                lock.chunkId(), cause, lock.inode(), lock.index(), lock.lockedUntilSeconds(), lock.grant());
     }
 
     /**

@@ -21,6 +21,7 @@ import static org.mfsha.moosefs.recovery.Scenario.openWrite;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,6 +58,29 @@ final class InheritedLocksTest {
         hostLoss.advance(10);
 
         reader.assertMasterReceived(unlock());
+    }
+
+    @Test
+    void endOfAMountUnlocksItsOwnChunkOfAFileButNotThatOfAnotherRecordedOwner() {
+        var hostLoss = new Scenario(OPEN_IN_BOTH_SESSIONS, ownedWrite(CHUNK, 0, 1), ownedWrite(CHUNK + 1, 1, 2));
+        hostLoss.registration(FINISHED);
+        Mount idle = hostLoss.reconnect(2);
+        hostLoss.advance(10_000);
+        idle.assertMasterReceived();
+
+        hostLoss.policy.mountEnded(1, hostLoss.now);
+        hostLoss.advance(10);
+
+        idle.assertMasterReceived(unlock());
+        idle.masterSends(status(END, Client.UNLOCK_ID, 0));
+        hostLoss.advance(10_000);
+        idle.assertMasterReceived();
+    }
+
+    private static OpenWrite ownedWrite(long chunk, long index, long owner) {
+        Duration writer = Duration.ofSeconds(81);
+        return new OpenWrite(
+                chunk, FILE, index, true, false, 0, writer, Duration.ofMinutes(2), 0, Optional.of(Set.of(owner)));
     }
 
     @Test
@@ -372,9 +396,24 @@ final class InheritedLocksTest {
 
     @Test
     void snapshotWaitsForResentWritesOnlyUntilTheMountsHaveHadTimeToReconnect() {
-        second.assertDelayed(onSourceAndName(468, 1, FILE, "copy"));
+        var hostLoss = new Scenario(OPEN_IN_BOTH_SESSIONS, openWrite(CHUNK, FILE, false));
+        Mount present = hostLoss.reconnect(2);
+        present.assertDelayed(onSourceAndName(468, 1, FILE, "copy"));
+        hostLoss.advance(1_000);
+        present.assertMasterReceived();
 
-        scenario.advance(3_000);
+        hostLoss.advance(2_000);
+
+        present.assertMasterReceived(onSourceAndName(468, 1, FILE, "copy"));
+    }
+
+    @Test
+    void snapshotWaitsOnlyUntilThePossibleOwnersHaveResentTheirRequests() {
+        second.assertDelayed(onSourceAndName(468, 1, FILE, "copy"));
+        scenario.advance(690);
+        second.assertMasterReceived();
+
+        scenario.advance(10);
 
         second.assertMasterReceived(onSourceAndName(468, 1, FILE, "copy"));
     }
