@@ -50,7 +50,8 @@ public record ChunkserverInstance(Host host, int number) {
         return host.etc(name("mfshdd") + ".cfg");
     }
 
-    Path disk() throws IOException {
+    /** Returns the directory that has this chunkserver's chunks. */
+    public Path disk() throws IOException {
         return Path.of(Files.readString(diskList()).strip().replace(REMOVAL_MARK, ""));
     }
 

@@ -22,6 +22,7 @@ import org.mfsha.agent.leader.changelog.LeaderLog;
 import org.mfsha.agent.leader.changelog.Salvage;
 import org.mfsha.agent.leader.chunks.ChunkTasks;
 import org.mfsha.agent.leader.chunks.RevertedChunkReporter;
+import org.mfsha.agent.leader.connections.AbandonedChunkLocks;
 import org.mfsha.agent.leader.connections.ChunkserverWakeup;
 import org.mfsha.agent.leader.connections.ConnectionBroadcaster;
 import org.mfsha.agent.leader.connections.ConnectionMonitor;
@@ -63,6 +64,7 @@ import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.SegmentedChangelog;
 import org.mfsha.moosefs.recovery.AbsentMounts;
 import org.mfsha.moosefs.recovery.PreviousMaster;
+import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.node.config.Config;
 import org.mfsha.node.config.Key;
 import org.mfsha.node.status.FileSystemStatus;
@@ -70,7 +72,6 @@ import org.mfsha.node.status.Problem;
 import org.mfsha.node.status.ProblemId;
 import org.mfsha.node.status.ProblemSource;
 import org.mfsha.node.status.RecoveryStatus;
-import org.mfsha.node.workers.Timeouts;
 import org.mfsha.node.workers.Workers;
 
 /**
@@ -89,9 +90,9 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
      * Shorter than the core's timeout for a whole switchover, so that the result of one drain cannot arrive during the
      * next switchover.
      */
-    private static final Duration DRAIN_TIMEOUT = Timeouts.longerInTests(Duration.ofMillis(1_500));
+    private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(1_500);
 
-    private static final Duration STOP_TIMEOUT = Timeouts.longerInTests(Duration.ofSeconds(3));
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
 
     /**
      * mfsmaster counts as hung if it uses no CPU time for this long while it saves its metadata. The time is long,
@@ -116,6 +117,7 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
     private final HostNames hostNames;
     private final MountMonitor mounts;
     private final EvictionFence fence;
+    private final AbandonedChunkLocks abandonedLocks;
     private final ClientBlocker clientBlocker;
     private final Recovery recovery;
     private final SyncReplication sync;
@@ -137,6 +139,7 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
             Standby promoted,
             ChangelogFile firstSegment,
             Recovery recovery,
+            PreviousMounts previousMounts,
             ChunkTasks chunks,
             HostNames hostNames,
             Config settings,
@@ -189,9 +192,11 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
                 this::epoch);
         this.announcements = new LateAnnouncements(virtualIp.announcements()::announceAgain, this::awaitsPeers);
         this.reverted = new RevertedChunkReporter(this, tailer, firstVersion, cluster.history());
-        this.mounts = new MountMonitor(virtualIp.endpoint(), master().interposer(), recovery.formerPeers(), hostNames);
+        this.mounts = new MountMonitor(
+                virtualIp.endpoint(), master().interposer(), recovery.formerPeers(), previousMounts, hostNames);
         this.fence = EvictionFence.of(
                 context.evictions(), cluster, context.network(), epoch(), master().interposer(), mounts, hostNames);
+        this.abandonedLocks = AbandonedChunkLocks.of(firstVersion, cluster, context.network(), context.stepDown());
         // The recovery is cancelled before the deletions are forgotten, because it would then enable the chunk jobs.
         this.leadership = new Leadership(
                 closed,
@@ -229,7 +234,8 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
                 .thenRun(() -> Workers.startVirtual("close-placeholders", chunks::closePlaceholders));
         recovery.start(previous, chunks); // First, because the clients are waiting.
 
-        var active = new ActiveMaster(promoted, firstSegment, recovery, chunks, hostNames, settings, context, closed);
+        var active = new ActiveMaster(
+                promoted, firstSegment, recovery, previous.mounts(), chunks, hostNames, settings, context, closed);
         active.undrain(); // The takeover tried to unblock clients only once; this retries.
         active.leadership.start();
         active.registerProblemSources();
@@ -254,10 +260,14 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
                 context.events(),
                 this::epoch,
                 closed);
-        List<Entry> tasks = new ArrayList<>(chunks.entries(interposer, recovery.pacing()));
+        List<Entry> tasks = new ArrayList<>();
+        // First, because all replies wait for its first round.
+        tasks.add(new Entry("sync-replication", Kind.ESSENTIAL, standbys));
+        tasks.addAll(chunks.entries(interposer, recovery.pacing()));
         tasks.addAll(List.of(
                 new Entry("mount-monitor", Kind.VIRTUAL, mounts),
                 new Entry("eviction-fence", Kind.OPTIONAL, fence),
+                new Entry("abandoned-chunk-locks", Kind.VIRTUAL, abandonedLocks),
                 new Entry("unmounted-sessions", Kind.VIRTUAL, unmounted),
                 new Entry("host-names", Kind.BACKGROUND, hostNames),
                 new Entry("announce-again", Kind.VIRTUAL, announcements),
@@ -274,8 +284,7 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
                         Kind.VIRTUAL,
                         ProtectionWatch.of(
                                 () -> recovery.obstacle().map(reason -> new ProtectionWatch.Failure(reason, true)),
-                                context.stepDown())),
-                new Entry("sync-replication", Kind.ESSENTIAL, standbys)));
+                                context.stepDown()))));
         return tasks;
     }
 
@@ -453,7 +462,13 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
     /** Returns the access to mfsmaster's sessions. */
     public MasterSessions sessions() {
         return new MasterSessions(
-                context.virtualIp().endpoint(), metadataId(), master().interposer(), recovery, mounts, fence);
+                context.virtualIp().endpoint(),
+                metadataId(),
+                master().interposer(),
+                recovery,
+                mounts,
+                fence,
+                abandonedLocks);
     }
 
     /** Returns the latest description of the file system. Does not block. */

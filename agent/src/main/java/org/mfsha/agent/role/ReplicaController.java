@@ -22,6 +22,7 @@ import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.leader.ActiveMaster;
 import org.mfsha.agent.leader.ReplayBarrier;
+import org.mfsha.agent.leader.connections.AbandonedChunkLocks;
 import org.mfsha.agent.leader.tasks.LeaderContext;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.standby.Standby;
@@ -443,12 +444,15 @@ public final class ReplicaController
 
     /** Adds the handlers of the requests that concern this node's replica or its leadership. */
     public void addHandlers(RequestHandlers handlers) {
-        var log = new LogFetchHandler(() -> lifecycle.state().availableLog(), replyRecords);
+        var log = new LogFetchHandler(lifecycle::availableLog, replyRecords);
         handlers.add(Requests.FETCH_LOG, log::fetch)
                 .addStreaming(Requests.SUBSCRIBE, standbyController.replicator().ackService()::serve)
                 .add(
                         Requests.AWAIT_REPLAY,
                         version -> ReplayBarrier.reply(lifecycle.state().ifHot(), version))
+                .add(
+                        Requests.ABANDONED_LOCKS,
+                        since -> AbandonedChunkLocks.reply(lifecycle.state().ifHot(), since))
                 .add(
                         Requests.RESERVATIONS,
                         epoch -> leaderController.reservations().offered(epoch.value()))

@@ -19,7 +19,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.InstalledConfig;
+import org.mfsha.agent.network.requests.InMemoryRequester;
+import org.mfsha.agent.network.requests.RequestHandlers;
+import org.mfsha.agent.network.requests.Requests;
 import org.mfsha.agent.runtime.CandidateFixture.Settings;
+import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -105,6 +109,32 @@ final class PromotionTest {
                         "append-takeover-entries",
                         "open-gate-to-listening",
                         "announce");
+    }
+
+    @Test
+    void letsStandbysFollowOnceTheTakeoverIsIrrevocableAndBeforeTheTasksHaveStarted() throws Exception {
+        start();
+        var handlers = new RequestHandlers();
+        node.replica.addHandlers(handlers);
+        Runnable openGate = node.calls.blockNext("open gate");
+        startServing();
+        node.calls.await("open gate");
+        assertThat(fetchLog(handlers).serving()).isFalse();
+        assertThat(fetchLog(handlers).entries()).isEmpty();
+
+        synchronized (node.cluster.history()) { // The takeover cannot end without its record.
+            openGate.run();
+
+            Await.until("a reply as the leader", () -> fetchLog(handlers).serving());
+            assertThat(fetchLog(handlers).entries())
+                    .anyMatch(entry -> entry.text().contains("|SESDISCONNECTED(1)"));
+            assertThat(node.isServing()).isFalse();
+        }
+        assertThat(node.nextEvent()).isEqualTo(new Event.MasterListening(2));
+    }
+
+    private static Requests.LogBatch fetchLog(RequestHandlers handlers) throws IOException {
+        return new InMemoryRequester(handlers).call(new NodeId("m2"), Requests.FETCH_LOG, new Requests.Version(END));
     }
 
     @Test

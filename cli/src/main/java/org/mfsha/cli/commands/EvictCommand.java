@@ -1,5 +1,6 @@
 package org.mfsha.cli.commands;
 
+import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -12,6 +13,7 @@ import org.mfsha.node.config.Addresses;
 import org.mfsha.node.config.ConfigException;
 import org.mfsha.node.config.ConfigReader;
 import org.mfsha.node.control.Api;
+import org.mfsha.node.control.Caller;
 import org.mfsha.node.control.ExitStatus;
 import org.mfsha.node.status.Eviction;
 import org.mfsha.node.status.RecordJson;
@@ -25,7 +27,8 @@ import picocli.CommandLine.Parameters;
             "Release the file locks of a host that is off, so that its services can start elsewhere. The command"
                     + " removes the sessions of that host's mounts, and a recovery stops waiting for the host. It first"
                     + " shows the mounts and the locked files. It refuses, with exit status 1, if any node sees a sign"
-                    + " of life. A node that reboots releases its own locks, and does not need this command.",
+                    + " of life. A node that reboots releases its own locks, and does not need this command."
+                    + " If the host was writing to a file, the leader then switches over, which unblocks that file.",
             "",
             "MAKE SURE THAT THE HOST IS OFF. If it is only cut off, its programs keep running without their locks. "
                     + "Its mounts are refused when it returns, but a write that has begun can still reach the "
@@ -33,7 +36,9 @@ import picocli.CommandLine.Parameters;
             ""
         })
 final class EvictCommand extends AgentCommand {
-    private static final Duration TIMEOUT = Duration.ofSeconds(50);
+    /** Covers millions of open files. The leader fails much earlier if its mfsmaster stops replying. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
+
     private static final int MAX_SHOWN_FILES = 20;
 
     @Parameters(index = "0", paramLabel = "HOST", description = "a node, or the name or IP address of any client")
@@ -92,7 +97,12 @@ final class EvictCommand extends AgentCommand {
     }
 
     private Eviction request(List<String> addresses, boolean isDryRun) throws CommandException {
-        return agent.request(Api.EVICT, new Api.Evict(host, addresses, sessions, isDryRun), TIMEOUT);
+        PrintWriter err = spec.commandLine().getErr();
+        Caller caller = Caller.withProgress(step -> {
+            err.println(step + " ...");
+            err.flush();
+        });
+        return agent.request(Api.EVICT, new Api.Evict(host, addresses, sessions, isDryRun), caller, TIMEOUT);
     }
 
     private int report(Eviction result) throws CommandException {
@@ -123,8 +133,8 @@ final class EvictCommand extends AgentCommand {
         List<String> files = mount.lockedFiles();
         var text = new StringBuilder(
                         host + ":" + Printable.of(mount.mountPoint()) + " (session " + mount.session() + "): ")
-                .append(files.size() == 1 ? "1 locked file" : files.size() + " locked files")
-                .append(mount.complete() ? "\n" : " among the examined open files\n");
+                .append(mount.complete() ? "" : "at least ")
+                .append(files.size() == 1 ? "1 locked file\n" : files.size() + " locked files\n");
         files.stream().limit(MAX_SHOWN_FILES).forEach(path -> text.append("  " + Printable.of(path) + "\n"));
         if (files.size() > MAX_SHOWN_FILES) {
             text.append("  and " + (files.size() - MAX_SHOWN_FILES) + " more, which --json lists\n");

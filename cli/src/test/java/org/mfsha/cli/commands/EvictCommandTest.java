@@ -13,4 +13,11 @@ final class EvictCommandTest {
 
         assertThat(EvictCommand.describe("c1", mount)).isEqualTo("c1:/mnt?[2J (session 7): 1 locked file\n  /a?b\n");
     }
+
+    @Test
+    void partialListOfLocksIsNotShownAsComplete() {
+        var mount = new Eviction.Mount(7, "10.77.0.31", "/mnt", List.of("/a"), false);
+
+        assertThat(EvictCommand.describe("c1", mount)).startsWith("c1:/mnt (session 7): at least 1 locked file\n");
+    }
 }

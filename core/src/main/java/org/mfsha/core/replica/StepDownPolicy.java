@@ -78,6 +78,8 @@ public final class StepDownPolicy {
         DISK_FULL,
         /** Replies and commands of mfsmaster were lost, and only the recovery after a takeover repairs the effects. */
         REPLIES_LOST,
+        /** A mount that has ended holds chunk locks, which only the recovery after a takeover releases early. */
+        CHUNKS_LOCKED,
         /** The recovery proxy, the placeholders or the record of deletions keeps failing on this leader. */
         PROTECTION_FAILED,
         /** The operator prefers another candidate. */

@@ -33,6 +33,7 @@ abstract class LockedFilesTests extends SharedClusterTests {
 
     @BeforeEach
     void createDirectory() throws Exception {
+        cluster.lab().powerOn("client2");
         cluster.lab().awaitChunkserverDisks(Cluster.TIMEOUT);
         name = UUID.randomUUID().toString();
         Files.createDirectory(mounted("client1"));

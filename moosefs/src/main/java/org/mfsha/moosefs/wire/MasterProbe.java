@@ -5,9 +5,13 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongFunction;
 import org.mfsha.moosefs.files.FileName;
 
 /**
@@ -18,9 +22,13 @@ import org.mfsha.moosefs.files.FileName;
  * least every 10 s (matoclserv.c, unregistered connections).
  */
 public final class MasterProbe implements AutoCloseable {
-    private static final int MAX_PAYLOAD_BYTES = 5_000_000; // enough for the longest possible chunkserver list
+    /** The number of requests that are sent together. The master executes them in a few milliseconds. */
+    public static final int MAX_BATCH = 1_000;
 
-    private static final Duration FIRST_TIMER = Duration.ofMillis(1_100);
+    /** Enough for five million open files of one session, which is all that a standby tracks. */
+    private static final int MAX_PAYLOAD_BYTES = 20_000_000;
+
+    private static final Duration FIRST_TIMER = Duration.ofMillis(1_200);
 
     /** MFS_ERROR_NOTFOUND and MFS_ERROR_ACTIVE (MFSCommunication.h, 3.0.117 and 4.59.2). */
     private static final int NO_SUCH_SESSION = 41;
@@ -178,26 +186,55 @@ public final class MasterProbe implements AutoCloseable {
      * @return whether the session no longer exists; false if the master has refused, because the session is connected
      */
     public boolean removeSession(long session) throws IOException {
+        return removeSessions(List.of(session)).isEmpty();
+    }
+
+    /** Like {@link #removeSession}, for up to {@link #MAX_BATCH} sessions. Returns those that are connected. */
+    public Set<Long> removeSessions(List<Long> sessions) throws IOException {
+        Set<Long> connected = new HashSet<>();
+        exchangeEach(sessions, MasterProbe::removalOf, (session, reply) -> {
+            int status = new PayloadReader("result of removing a session from " + channel.peer(), reply).u8();
+            switch (status) {
+                case 0, NO_SUCH_SESSION -> {}
+                case SESSION_CONNECTED -> connected.add(session);
+                default ->
+                    throw new ProtocolException(
+                            channel.peer() + " has refused to remove session " + session + " with status " + status);
+            }
+        });
+        return connected;
+    }
+
+    private static Packet removalOf(long session) {
         ByteBuffer request = ByteBuffer.allocate(5)
                 .put((byte) 0) // MFS_SESSION_COMMAND_REMOVE
                 .putInt((int) session);
-        Packet reply = exchangeLocked(new Packet(Packet.SESSION_COMMAND, request.array()), Packet.SESSION_COMMAND + 1);
-        int status = new PayloadReader("result of removing a session from " + channel.peer(), reply).u8();
-        return switch (status) {
-            case 0, NO_SUCH_SESSION -> true;
-            case SESSION_CONNECTED -> false;
-            default ->
-                throw new ProtocolException(
-                        channel.peer() + " has refused to remove session " + session + " with status " + status);
-        };
+        return new Packet(Packet.SESSION_COMMAND, request.array());
     }
 
-    /**
-     * Requests the files on which a session holds a {@code flock} or a POSIX lock. That takes one request, and a
-     * further one for each file that the session has open, up to {@link LockedFiles#MAX_EXAMINED}.
-     */
-    public LockedFiles lockedFiles(long session) throws IOException {
-        return LockedFiles.request(session, (type, number) -> exchangeLocked(withNumber(type, number), type + 1));
+    /** Receives the reply to the request for a number. */
+    interface ReplyHandler {
+        void accept(long number, Packet reply) throws ProtocolException;
+    }
+
+    /** Sends a request of one type for each of up to {@link #MAX_BATCH} numbers, which is its whole payload. */
+    void queryEach(int type, List<Long> numbers, ReplyHandler handler) throws IOException {
+        exchangeEach(numbers, number -> withNumber(type, number), handler);
+    }
+
+    /** Uses one write, because each round trip can include a wait for the standbys. The master replies in order. */
+    private void exchangeEach(List<Long> numbers, LongFunction<Packet> requestOf, ReplyHandler handler)
+            throws IOException {
+        List<Packet> requests = numbers.stream().map(requestOf::apply).toList();
+        requestLock.lock();
+        try {
+            channel.sendAll(requests);
+            for (int i = 0; i < numbers.size(); i++) {
+                handler.accept(numbers.get(i), channel.expect(requests.get(i).type() + 1, requestTimeout));
+            }
+        } finally {
+            requestLock.unlock();
+        }
     }
 
     private static Packet withNumber(int type, long number) {
@@ -227,7 +264,17 @@ public final class MasterProbe implements AutoCloseable {
 
     /** Requests one of a file's paths (matoclserv.c, matoclserv_mass_resolve_paths), decoded as UTF-8. */
     public String path(long inode) throws IOException {
-        Packet reply = exchangeLocked(withNumber(Packet.RESOLVE_PATHS, inode), Packet.RESOLVE_PATHS + 1);
+        return paths(List.of(inode)).getFirst();
+    }
+
+    /** Like {@link #path}, for each of up to {@link #MAX_BATCH} files. */
+    public List<String> paths(List<Long> inodes) throws IOException {
+        List<String> paths = new ArrayList<>();
+        queryEach(Packet.RESOLVE_PATHS, inodes, (_, reply) -> paths.add(pathIn(reply)));
+        return paths;
+    }
+
+    private String pathIn(Packet reply) throws ProtocolException {
         PayloadReader in = new PayloadReader("path from " + channel.peer(), reply);
         in.skip(8); // inode, size of all paths
         String path = FileName.of(in.bytes(in.length()));

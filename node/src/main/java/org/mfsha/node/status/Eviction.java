@@ -26,7 +26,7 @@ public record Eviction(
      * @param session the ID of its session in mfsmaster
      * @param lockedFiles the paths of the files on which it holds a {@code flock} or a POSIX lock, from the root of the
      *     file system
-     * @param complete false if it has so many files open that only some were examined
+     * @param complete false if it may have locked further files, because there were too many to list
      */
     public record Mount(long session, String address, String mountPoint, List<String> lockedFiles, boolean complete) {
         /** Copies the list. */

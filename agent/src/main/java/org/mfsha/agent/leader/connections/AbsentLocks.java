@@ -1,6 +1,7 @@
 package org.mfsha.agent.leader.connections;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -8,7 +9,6 @@ import java.util.Set;
 import java.util.function.LongPredicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import org.mfsha.moosefs.wire.LockedFiles;
 import org.mfsha.moosefs.wire.SessionList.Session;
 import org.mfsha.node.status.PeerCounts;
 import org.mfsha.node.status.Problem;
@@ -21,10 +21,14 @@ import org.mfsha.node.status.ProblemId;
  */
 final class AbsentLocks {
     private final UnaryOperator<String> hostName;
-    private final Map<Long, LockedFiles> examined = new HashMap<>();
+    private final Map<Long, Integer> lockedFiles = new HashMap<>();
+    private final Set<Long> examined = new HashSet<>();
     private Set<Long> disconnected = Set.of();
     private Set<String> connectedHosts = Set.of();
     private List<Session> absent = List.of();
+
+    /** The absent sessions, and those that will be absent in the next list unless they reconnect. */
+    private List<Long> awaited = List.of();
 
     AbsentLocks(UnaryOperator<String> hostName) {
         this.hostName = hostName;
@@ -49,19 +53,25 @@ final class AbsentLocks {
                 .filter(session ->
                         !session.connected() && before.contains(session.id()) && !isRefused.test(session.id()))
                 .toList();
-        examined.keySet().retainAll(disconnected);
+        awaited = disconnected.stream().filter(id -> !isRefused.test(id)).toList();
+        lockedFiles.keySet().retainAll(disconnected);
+        examined.retainAll(disconnected);
     }
 
-    /** Returns the absent sessions whose locks are not known yet. */
+    /** Returns the absent sessions whose locks are not all known yet. */
     List<Long> unexamined() {
         return absent.stream()
                 .map(Session::id)
-                .filter(id -> !examined.containsKey(id))
+                .filter(id -> !examined.contains(id))
                 .toList();
     }
 
-    void onExamined(long session, LockedFiles files) {
-        examined.put(session, files);
+    /** Records how many locked files of a session have been found so far. */
+    void onFound(long session, int files, boolean isComplete) {
+        lockedFiles.put(session, files);
+        if (isComplete) {
+            examined.add(session);
+        }
     }
 
     Optional<Problem> problem() {
@@ -74,19 +84,20 @@ final class AbsentLocks {
         String names = PeerCounts.firstOf(
                 holders.stream().map(session -> hostName.apply(session.address()) + ":" + session.mountPoint()),
                 holders.size());
+        boolean isPartial = !examined.containsAll(awaited);
         boolean isOneHost = holders.stream().map(Session::address).distinct().count() == 1;
         String host = hostName.apply(holders.getFirst().address());
         return Optional.of(ProblemId.ABSENT_MOUNT_HOLDS_LOCKS.problem(
                 isOneHost ? host : Problem.CLUSTER,
                 (holders.size() == 1 ? "the absent mount " + names + " holds" : "the absent mounts " + names + " hold")
-                        + " locks on " + (files == 1 ? "1 file" : files + " files"),
+                        + " locks on " + (isPartial ? "at least " : "") + (files == 1 ? "1 file" : files + " files")
+                        + (isPartial ? "; the search continues" : ""),
                 "programs that need these locks cannot start on any host",
                 isOneHost ? remedy(host, holders) : "for each of these hosts that is off, run `mfsha evict HOST`"));
     }
 
     private int lockedFiles(Session session) {
-        LockedFiles files = examined.get(session.id());
-        return files == null ? 0 : files.inodes().size();
+        return lockedFiles.getOrDefault(session.id(), 0);
     }
 
     private String remedy(String host, List<Session> holders) {

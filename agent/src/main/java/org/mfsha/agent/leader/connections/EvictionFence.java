@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -69,9 +68,9 @@ public final class EvictionFence implements LeaderTask {
         Set<Long> connectedAmong(Set<Long> sessions) throws IOException;
     }
 
-    /** Removes a session from mfsmaster, and returns false if it is connected. */
+    /** Removes sessions from mfsmaster, and returns those that are connected. */
     interface Remover {
-        boolean remove(Session session) throws IOException;
+        List<Session> remove(List<Session> sessions) throws IOException;
     }
 
     /**
@@ -207,13 +206,7 @@ public final class EvictionFence implements LeaderTask {
         removal.lockInterruptibly();
         try {
             add(sessions);
-            List<Session> connected = new ArrayList<>();
-            for (Session session : sessions) {
-                if (!remover.remove(session)) {
-                    connected.add(session);
-                }
-            }
-            return connected;
+            return remover.remove(sessions);
         } finally {
             removal.unlock();
         }

@@ -9,11 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.mfsha.agent.recovery.Recovery;
 import org.mfsha.agent.vip.MasterEndpoint;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.linux.net.TcpConnections;
-import org.mfsha.moosefs.wire.LockedFiles;
 import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.SessionList.Session;
 import org.mfsha.node.status.Eviction;
@@ -32,6 +32,7 @@ public final class MasterSessions {
     private final Recovery recovery;
     private final MountMonitor monitor;
     private final EvictionFence fence;
+    private final AbandonedChunkLocks chunkLocks;
 
     /** Creates the object for one leadership. */
     public MasterSessions(
@@ -40,13 +41,15 @@ public final class MasterSessions {
             Interposer interposer,
             Recovery recovery,
             MountMonitor monitor,
-            EvictionFence fence) {
+            EvictionFence fence,
+            AbandonedChunkLocks chunkLocks) {
         this.endpoint = endpoint;
         this.metadataId = metadataId;
         this.interposer = interposer;
         this.recovery = recovery;
         this.monitor = monitor;
         this.fence = fence;
+        this.chunkLocks = chunkLocks;
     }
 
     /** Returns the ID of the file system. Another one uses the same session IDs. */
@@ -57,7 +60,7 @@ public final class MasterSessions {
     /** Returns the sessions that have not been unmounted. */
     public List<Session> list() throws IOException {
         try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
-            return master.sessions().sessions();
+            return monitor.withLastAddresses(master.sessions().sessions());
         }
     }
 
@@ -79,35 +82,56 @@ public final class MasterSessions {
                         && addresses.contains(connection.remote().getAddress().getHostAddress()));
     }
 
-    /** Describes a session for the operator, with the paths of the files that it has locked. */
-    public Eviction.Mount describe(Session session) throws IOException {
+    /**
+     * Describes sessions for the operator, with the paths of the files that they have locked.
+     *
+     * @param progress receives a message after each step
+     */
+    public List<Eviction.Mount> describe(List<Session> sessions, Consumer<String> progress) throws IOException {
         try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
-            LockedFiles files = master.lockedFiles(session.id());
-            List<String> paths = new ArrayList<>();
-            for (long inode : files.inodes()) {
-                paths.add(master.path(inode));
-            }
-            return new Eviction.Mount(
-                    session.id(), session.address(), session.exactMountPoint(), paths, !files.isIncomplete());
+            return new LockReport(master, progress).of(sessions);
         }
     }
 
     /**
-     * Removes the sessions of mounts that have ended, and ends the recovery's waits for them. The evidence may be
+     * Removes the sessions of mounts that have ended, and ends the waits for their chunk locks. The evidence may be
      * wrong, so the {@link EvictionFence} refuses such a mount if it returns.
      *
      * @param evidence completes the sentence "The mount has ended, because ...", for the log
+     * @param progress receives a message after each step
      * @return the sessions that are still connected, and have therefore not been removed
      * @throws IOException also if the fence cannot be stored; no session has then been removed
      */
-    public List<Session> remove(List<Session> sessions, String evidence) throws IOException, InterruptedException {
-        return sessions.isEmpty() ? List.of() : fence.remove(sessions, session -> removeFenced(session, evidence));
+    public List<Session> remove(List<Session> sessions, String evidence, Consumer<String> progress)
+            throws IOException, InterruptedException {
+        return sessions.isEmpty() ? List.of() : fence.remove(sessions, all -> removeFenced(all, evidence, progress));
     }
 
-    private boolean removeFenced(Session session, String evidence) throws IOException {
-        if (!remove(session.id())) {
-            return false;
+    private List<Session> removeFenced(List<Session> sessions, String evidence, Consumer<String> progress)
+            throws IOException {
+        List<Session> connected = new ArrayList<>();
+        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
+            for (int start = 0; start < sessions.size(); start += MasterProbe.MAX_BATCH) {
+                int end = Math.min(sessions.size(), start + MasterProbe.MAX_BATCH);
+                List<Session> batch = sessions.subList(start, end);
+                Set<Long> refused =
+                        master.removeSessions(batch.stream().map(Session::id).toList());
+                for (Session session : batch) {
+                    if (refused.contains(session.id())) {
+                        connected.add(session);
+                    } else {
+                        onRemoved(session, evidence);
+                    }
+                }
+                progress.accept("removed " + (end - connected.size()) + " of " + sessions.size() + " sessions");
+            }
+        } finally {
+            chunkLocks.mountsEnded(); // Only now, because a switchover would interrupt the removal.
         }
+        return connected;
+    }
+
+    private void onRemoved(Session session, String evidence) {
         recovery.mountEnded(session.id());
         LOG.log(
                 Level.INFO,
@@ -116,7 +140,6 @@ public final class MasterSessions {
                 session.address(),
                 session.mountPoint(),
                 evidence);
-        return true;
     }
 
     /** Only sends the request; see {@link MasterProbe#removeSession}. */

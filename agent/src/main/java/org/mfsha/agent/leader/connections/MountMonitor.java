@@ -22,6 +22,8 @@ import org.mfsha.agent.vip.MasterEndpoint;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.linux.net.TcpConnections;
+import org.mfsha.moosefs.takeover.clients.PreviousMounts;
+import org.mfsha.moosefs.wire.LockSearch;
 import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.ProtocolException;
 import org.mfsha.moosefs.wire.SessionList;
@@ -43,11 +45,12 @@ public final class MountMonitor implements LeaderTask {
     private static final Duration MAX_RETRY_INTERVAL = Duration.ofMinutes(1);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
 
-    /** After this time, a round leaves the locks of further sessions to the next one. */
-    private static final Duration LOCK_QUERY_TIME = Duration.ofMillis(100);
+    /** After this time, a round leaves the rest of the search for locks to the next one. */
+    private static final Duration LOCK_QUERY_TIME = Duration.ofMillis(500);
 
     private final MasterEndpoint endpoint;
     private final Interposer interposer;
+    private final Map<Long, String> formerAddresses;
     private final HostNames names;
     private final MountHealth health;
     private final AbsentPeers absentPeers;
@@ -55,6 +58,7 @@ public final class MountMonitor implements LeaderTask {
     private final Set<String> evictedHosts = ConcurrentHashMap.newKeySet();
     private final long startedAt = BootClock.nanos();
     private Duration interval = MIN_INTERVAL;
+    private LockSearch search = new LockSearch(List.of());
     private volatile Optional<PeerCounts> mounts = Optional.empty();
     private volatile Set<Long> refused = Set.of();
     private volatile Set<Long> connected = Set.of();
@@ -64,9 +68,15 @@ public final class MountMonitor implements LeaderTask {
     private volatile Optional<Map<Long, Session>> late = Optional.empty();
 
     /** Creates the monitor, which also awaits the peers of the previous leader. */
-    public MountMonitor(MasterEndpoint endpoint, Interposer interposer, FormerPeers former, HostNames names) {
+    public MountMonitor(
+            MasterEndpoint endpoint,
+            Interposer interposer,
+            FormerPeers former,
+            PreviousMounts previous,
+            HostNames names) {
         this.endpoint = endpoint;
         this.interposer = interposer;
+        this.formerAddresses = previous.hosts();
         this.names = names;
         this.absentPeers = AbsentPeers.of(former, endpoint, names::of);
         this.absentLocks = new AbsentLocks(names::of);
@@ -87,7 +97,7 @@ public final class MountMonitor implements LeaderTask {
         try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
             SessionList list = master.sessions();
             interval = MIN_INTERVAL.plus(list.pause());
-            examine(list.sessions(), master);
+            examine(withLastAddresses(list.sessions()), master);
         } catch (IOException e) {
             // The status shows the mounts as unknown, and the health check reports an mfsmaster that does not reply.
             LOG.log(
@@ -97,6 +107,24 @@ public final class MountMonitor implements LeaderTask {
             interval = interval.compareTo(MAX_RETRY_INTERVAL) < 0 ? interval.plus(MIN_INTERVAL) : interval;
         }
         return Optional.of(interval);
+    }
+
+    /**
+     * Corrects the addresses of the sessions that have not reconnected since the takeover. mfsmaster lists the one from
+     * its checkpoint, even if the changelog has changed it (sessions.c, infopeerip; 3.0.117 and 4.59.2).
+     */
+    List<Session> withLastAddresses(List<Session> sessions) {
+        return sessions.stream()
+                .map(session ->
+                        session.connected() || interposer.peerOf(session.id()).isPresent()
+                                ? session
+                                : new Session(
+                                        session.id(),
+                                        formerAddresses.getOrDefault(session.id(), session.address()),
+                                        session.mountPoint(),
+                                        false,
+                                        session.exactMountPoint()))
+                .toList();
     }
 
     private void examine(List<Session> sessions, MasterProbe master) throws IOException {
@@ -130,12 +158,19 @@ public final class MountMonitor implements LeaderTask {
     private void requestLocks(MasterProbe master) {
         long deadline = BootClock.nanos() + LOCK_QUERY_TIME.toNanos();
         try {
-            for (long session : absentLocks.unexamined()) {
-                if (BootClock.nanos() - deadline < 0) {
-                    absentLocks.onExamined(session, master.lockedFiles(session));
-                }
+            List<Long> unexamined = absentLocks.unexamined();
+            search.retain(Set.copyOf(unexamined));
+            if (search.isComplete() || search.sessions().isEmpty()) {
+                search = new LockSearch(unexamined);
+            }
+            while (!search.isComplete() && BootClock.nanos() - deadline < 0) {
+                search.advance(master);
+            }
+            for (long session : search.sessions()) {
+                absentLocks.onFound(session, search.lockedFiles(session).size(), search.isComplete());
             }
         } catch (IOException e) {
+            search = new LockSearch(List.of());
             LOG.log(Level.WARNING, "could not list the locks of an absent mount: {0}", e.getMessage());
         }
     }

@@ -6,6 +6,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.leader.connections.MasterSessions;
 import org.mfsha.linux.BootClock;
@@ -45,25 +46,51 @@ final class EvictOperation implements MountOperations.Body<Evict, Eviction> {
         List<String> found = new ArrayList<>(target.isWholeHost() ? signs.of(target, sessions) : List.of());
         List<Session> selected = target.select(sessions.list());
         found.addAll(target.signsIn(selected, sessions::isRefused));
-        List<Eviction.Mount> mounts = new ArrayList<>();
-        for (Session session : selected) {
-            if (found.isEmpty() || !session.connected()) {
-                mounts.add(sessions.describe(session));
-            }
-        }
+        var progress = new SparseProgress(caller);
+        List<Eviction.Mount> mounts = sessions.describe(
+                selected.stream()
+                        .filter(session -> found.isEmpty() || !session.connected())
+                        .toList(),
+                progress);
         boolean evicts = found.isEmpty() && !request.dryRun();
         if (evicts) {
-            evict(target, selected, sessions, "`mfsha evict " + request.host() + "` was run on " + caller.origin());
+            String evidence = "`mfsha evict " + request.host() + "` was run on " + caller.origin();
+            evict(target, selected, sessions, evidence, progress);
         }
         return new Eviction(request.host(), target.ipv4().stream().sorted().toList(), found, mounts, evicts);
     }
 
-    private static void evict(EvictionTarget target, List<Session> selected, MasterSessions sessions, String evidence)
+    /** Passes on one message a second, so that a short eviction prints none. */
+    private static final class SparseProgress implements Consumer<String> {
+        private static final long INTERVAL = Duration.ofSeconds(1).toNanos();
+
+        private final Caller caller;
+        private long sentAt = BootClock.nanos();
+
+        SparseProgress(Caller caller) {
+            this.caller = caller;
+        }
+
+        @Override
+        public void accept(String message) {
+            if (BootClock.nanos() - sentAt >= INTERVAL) {
+                caller.progress(message);
+                sentAt = BootClock.nanos();
+            }
+        }
+    }
+
+    private static void evict(
+            EvictionTarget target,
+            List<Session> selected,
+            MasterSessions sessions,
+            String evidence,
+            Consumer<String> progress)
             throws IOException, OperationException, InterruptedException {
         if (selected.stream().anyMatch(Session::connected)) {
             disconnect(target, sessions);
         }
-        List<Session> connected = sessions.remove(selected, evidence);
+        List<Session> connected = sessions.remove(selected, evidence, progress);
         if (!connected.isEmpty()) {
             throw new OperationException("session " + connected.getFirst().id() + " has just reconnected, so "
                     + target.name() + " is running. Its other mounts have been evicted: reboot it");

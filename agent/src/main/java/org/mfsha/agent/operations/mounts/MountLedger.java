@@ -60,13 +60,26 @@ record MountLedger(String bootId, List<Mount> current, List<Mount> former, Optio
                         node);
     }
 
-    /** Replaces the current mounts. A former mount among them has been given the same session after a rollback. */
+    /**
+     * Replaces the current mounts. A former mount among them has been given the same session after a rollback.
+     *
+     * <p>A mount also stays listed with its earlier addresses. With the export option {@code dynamicip}, a change is
+     * not logged, so the next leader knows only the first address (sessions.c, sessions_attach_session).
+     */
     MountLedger withCurrent(List<Mount> mounts) {
+        Stream<Mount> moved =
+                current.stream().filter(earlier -> mounts.stream().anyMatch(mount -> hasSameSession(mount, earlier)));
         return new MountLedger(
                 bootId,
-                mounts,
+                Stream.concat(mounts.stream(), moved).toList(),
                 former.stream().filter(mount -> !mounts.contains(mount)).toList(),
                 node);
+    }
+
+    private static boolean hasSameSession(Mount mount, Mount other) {
+        return mount.metadataId() == other.metadataId()
+                && mount.session() == other.session()
+                && mount.mountPoint().equals(other.mountPoint());
     }
 
     /** Forgets the former mounts, except for the given ones. */

@@ -52,7 +52,7 @@ final class NodeMounts {
                 .toList();
         List<Session> ended =
                 found.stream().filter(session -> !session.connected()).toList();
-        List<Session> reconnected = sessions.remove(ended, caller.origin() + " has rebooted");
+        List<Session> reconnected = sessions.remove(ended, caller.origin() + " has rebooted", caller::progress);
         return new Mounts(found.stream()
                 .filter(session -> session.connected() || reconnected.contains(session))
                 .map(session -> mountOf(session, sessions))

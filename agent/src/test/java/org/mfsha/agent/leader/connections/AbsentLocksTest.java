@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.mfsha.moosefs.wire.LockedFiles;
 import org.mfsha.moosefs.wire.SessionList.Session;
 import org.mfsha.node.status.Problem;
 
@@ -24,7 +23,7 @@ final class AbsentLocksTest {
     private Problem problemIfAllHoldALock(Session... sessions) {
         list(sessions);
         list(sessions);
-        locks.unexamined().forEach(session -> locks.onExamined(session, new LockedFiles(List.of(7L), 3)));
+        locks.unexamined().forEach(session -> locks.onFound(session, 1, true));
         return locks.problem().orElseThrow();
     }
 
@@ -34,7 +33,7 @@ final class AbsentLocksTest {
         assertThat(locks.unexamined()).isEmpty();
         list(ABSENT);
         assertThat(locks.unexamined()).containsExactly(1L);
-        locks.onExamined(1, new LockedFiles(List.of(), 3));
+        locks.onFound(1, 0, true);
         list(ABSENT);
         assertThat(locks.unexamined()).isEmpty();
         assertThat(locks.problem()).isEmpty();
@@ -65,6 +64,20 @@ final class AbsentLocksTest {
     void listsSeveralHostsInOneProblem() {
         assertThat(problemIfAllHoldALock(ABSENT, session(2, 2, false)).headline())
                 .isEqualTo("the absent mounts web1:/mnt/mfs, web2:/mnt/mfs hold locks on 2 files");
+    }
+
+    @Test
+    void marksTheCountAsPartialUntilEveryDisconnectedSessionIsExamined() {
+        problemIfAllHoldALock(ABSENT);
+        list(ABSENT, session(2, 1, false));
+        assertThat(locks.problem().orElseThrow().headline()).contains("at least 1 file");
+        list(ABSENT, session(2, 1, false));
+        locks.onFound(2, 5, false);
+        assertThat(locks.problem().orElseThrow().headline()).contains("at least 6 files");
+
+        locks.onFound(2, 7, true);
+
+        assertThat(locks.problem().orElseThrow().headline()).endsWith("locks on 8 files");
     }
 
     @Test

@@ -88,7 +88,11 @@ final class EvictionFenceTest {
     }
 
     private List<Session> evict(EvictionFence leader, long... ids) throws IOException, InterruptedException {
-        return leader.remove(sessions(ids), session -> !connected.contains(session.id()) && removed.add(session.id()));
+        return leader.remove(
+                sessions(ids),
+                all -> all.stream()
+                        .filter(session -> connected.contains(session.id()) || !removed.add(session.id()))
+                        .toList());
     }
 
     private void assertEvictionFails(EvictionFence leader, String reason) {

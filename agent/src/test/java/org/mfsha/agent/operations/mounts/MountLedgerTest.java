@@ -49,6 +49,14 @@ final class MountLedgerTest {
     }
 
     @Test
+    void rebootEndsAMountAtEachAddressThatItHasUsed() {
+        var moved = new Mount(-7, 1, "10.0.0.9", "/mnt/mfs");
+
+        assertThat(running.withCurrent(List.of(moved)).inBoot("second").former())
+                .containsExactly(moved, mount(1));
+    }
+
+    @Test
     void restartOfTheAgentEndsNoMount() {
         assertThat(running.inBoot("first").former()).isEmpty();
     }
@@ -62,8 +70,8 @@ final class MountLedgerTest {
     /** A host is often rebooted directly after an upgrade. */
     @Test
     void rebootEndsTheMountsThatThePreviousReleaseHasRecorded() throws IOException {
-        Path file =
-                Path.of(System.getProperty("mfsha.root"), "node/src/test/resources/previous-release/data/local-mounts");
+        Path file = Path.of(
+                System.getProperty("mfsha.root"), "node/src/test/resources/stored-data/0.7.0/standby/local-mounts");
         MountLedger stored = RecordJson.parse(
                 MountLedger.class, String.join("", DurableFile.read(file).orElseThrow()));
 
