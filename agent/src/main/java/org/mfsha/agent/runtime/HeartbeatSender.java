@@ -78,7 +78,8 @@ final class HeartbeatSender {
                 pause.map(PauseNotice::problem).filter(problem -> !problem.isEmpty()),
                 cluster.history().reportedBy(self().name()),
                 node.candidate().flatMap(Candidate::serving),
-                node.candidate().map(candidate -> candidate.metaloggers.known()));
+                node.candidate().map(candidate -> candidate.metaloggers.known()),
+                node.candidate().flatMap(candidate -> candidate.archiveService.lastBackup()));
     }
 
     /** This is not done on receipt, because it writes to the disk, which must not delay messages or reports. */

@@ -1,5 +1,6 @@
 package org.mfsha.agent.runtime;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -27,6 +28,7 @@ import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.node.config.Node;
 import org.mfsha.node.config.SharedSettings;
 import org.mfsha.node.config.VirtualIpConfig;
+import org.mfsha.node.status.BackupStatus;
 import org.mfsha.node.status.Impact;
 import org.mfsha.node.status.NoLeaderId;
 import org.mfsha.node.status.NodeReport;
@@ -121,7 +123,14 @@ final class StatusCollector {
                 leader.flatMap(this::recovery),
                 Optional.empty(),
                 leader.flatMap(this::serving).map(Serving::fileSystem));
-        return ruleFor(status).withRedundancy();
+        return ruleFor(status.withLastBackup(lastBackup())).withRedundancy();
+    }
+
+    /** A backup still counts when its node has become unreachable. */
+    private Optional<BackupStatus> lastBackup() {
+        return members.cluster().nodes().stream()
+                .flatMap(node -> health.reports().latest(node.name()).flatMap(NodeReport::backup).stream())
+                .max(Comparator.comparing(BackupStatus::at));
     }
 
     private void awaitReports() {
@@ -267,6 +276,7 @@ final class StatusCollector {
             Optional<SynchronousStatus> synchronous) {
         List<Problem> all = new ArrayList<>(ProblemCollector.ofNodes(nodes, agentPort()));
         all.addAll(detected);
+        lastBackup().flatMap(backup -> backup.overdue(Instant.now())).ifPresent(all::add);
         boolean noSynchronousStandby =
                 synchronous.filter(status -> status.standbys().isEmpty()).isPresent();
         if (noSynchronousStandby && pause.isEmpty()) { // Synchronous replication is not guaranteed during a pause.

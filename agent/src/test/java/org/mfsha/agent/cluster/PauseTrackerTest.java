@@ -103,6 +103,7 @@ final class PauseTrackerTest {
                 Optional.of(failure),
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
         reports.publish(A.name(), report, 0);
 

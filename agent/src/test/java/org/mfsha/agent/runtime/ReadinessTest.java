@@ -287,6 +287,7 @@ final class ReadinessTest {
                     Optional.empty(),
                     Optional.empty(),
                     Optional.empty(),
+                    Optional.empty(),
                     Optional.empty());
             PeerStatuses.report(node.cluster.health(), "m1", report);
             assertThat(collector.collect().problems()).map(Problem::id).contains(expected);

@@ -32,7 +32,7 @@ import picocli.CommandLine.Command;
             "6:verify only: the replica differs from the leader's metadata",
             "7:verify only: no comparison was possible at this time",
             "8:archive verify only: an archived file is corrupt",
-            "9:doctor only: warnings were found",
+            "9:doctor: warnings were found; backup: it may lack the latest changes",
             "10:doctor only: critical problems were found"
         },
         // These are not subcommands: bin/mfsha passes them to a native program (native/hook-client) that needs no JVM.
@@ -134,6 +134,7 @@ public final class Cli {
                 new Entry("Monitoring", new PathsCommand(), "show the paths of the inodes in a message"),
                 new Entry("Monitoring", new VerifyCommand(), "compare a standby's metadata with the leader's"),
                 new Entry("Monitoring", new SupportBundleCommand(), "collect information for a bug report"),
+                new Entry("Maintenance", new BackupCommand(), "write a current, verified backup of the metadata"),
                 new Entry("Maintenance", new SwitchoverCommand(), "move the master to another node"),
                 new Entry("Maintenance", new StepDownCommand(), "prepare this node for a restart"),
                 new Entry("Maintenance", new MaintenanceCommand(), "keep a node from becoming the leader"),

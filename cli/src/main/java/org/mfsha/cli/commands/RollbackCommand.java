@@ -2,12 +2,15 @@ package org.mfsha.cli.commands;
 
 import java.time.Duration;
 import java.util.List;
+import org.mfsha.cli.text.ProgressBar;
 import org.mfsha.node.archive.Timeline;
+import org.mfsha.node.config.MasterFiles;
 import org.mfsha.node.control.Api;
 import org.mfsha.node.control.ExitStatus;
 import org.mfsha.node.status.Disruption;
 import org.mfsha.node.status.Risk;
 import org.mfsha.node.status.RiskRule;
+import org.mfsha.node.storage.progress.Progress;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -79,7 +82,9 @@ final class RollbackCommand extends AgentCommand {
 
     private Api.Rollback confirmedRequest() throws CommandException {
         Api.RollbackPreview preview = agent.request(Api.ROLLBACK_PREVIEW, Api.EMPTY, TIMEOUT);
-        Api.Rollback request = ArchiveOptions.ofNode(agent.configFile()).withCatalogue(catalogue -> {
+        ArchiveOptions archive = ArchiveOptions.ofNode(agent.configFile());
+        MasterFiles master = archive.masterFiles();
+        Api.Rollback request = archive.withCatalogue(catalogue -> {
             catalogue.notes().forEach(problem -> print("Note: " + problem));
             Timeline timeline = epochOption.timelineOf(catalogue);
             long version = options.target(this::print).resolve(timeline);
@@ -88,6 +93,12 @@ final class RollbackCommand extends AgentCommand {
             }
             return new Api.Rollback(timeline.branch().epoch(), version, List.copyOf(options.skipped()));
         });
+        var progress = new Progress();
+        try (ProgressBar progressBar = ProgressBar.start(spec.commandLine(), progress::format)) {
+            progressBar.println("Comparing that version with the current metadata ...");
+            progressBar.println(
+                    archive.withCatalogue(node -> RollbackDamage.describe(master, node, request, progress)));
+        }
         List<Risk> risks = agent.risks().risksOf(new Disruption.Rollback());
         dataLoss.confirm(
                 "ALL changes by all users from version " + request.version() + " on will be UNDONE.\n"

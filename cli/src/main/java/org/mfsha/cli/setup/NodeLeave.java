@@ -177,6 +177,7 @@ public final class NodeLeave {
      * @param status empty if the agent is not running
      */
     public void check(Optional<Status> status) throws IOException {
+        DataFormat.requireReadableNode(data);
         // With --force, the voter state is not read, because it may be damaged.
         boolean lastLeader = !rules.force() && isLastLeader();
         rules.checkNode(config.cluster().self().kind(), status, lastLeader, host::isServedElsewhere);
@@ -356,6 +357,7 @@ public final class NodeLeave {
      * @throws IOException also if this host has left, but did not start its mfsmaster because another one serves
      */
     public void finish() throws IOException, InterruptedException {
+        DataFormat.requireReadableNode(data);
         Path renamed = renamedFile(file).orElseThrow();
         boolean asMaster = renamed.toString().endsWith(LEAVING_AS_MASTER);
         rules.checkResumption(asMaster);

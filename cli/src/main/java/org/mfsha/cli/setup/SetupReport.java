@@ -146,7 +146,7 @@ public final class SetupReport {
                     + ":\n  echo '" + ReconnectionDelay.SETTING
                     + "' >>/etc/mfs/mfschunkserver.cfg && mfschunkserver reload");
         }
-        steps.add("Make your backup job copy " + config.local().dataPath().resolve("archive") + ". "
+        steps.add("Make your backup job run `mfsha backup DIRECTORY`. "
                 + config.master().dataPath() + " will not have the current metadata.\nSee "
                 + Guide.BACK_UP.reference());
         steps.add("Run `mfsha doctor` on every node, and `mfsha test-failover DIRECTORY` with a directory on MooseFS.");

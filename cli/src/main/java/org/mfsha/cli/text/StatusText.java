@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.mfsha.core.replica.Eligibility.Reason;
+import org.mfsha.moosefs.files.Printable;
 import org.mfsha.node.config.Guide;
 import org.mfsha.node.status.AppendOutcome;
 import org.mfsha.node.status.FileSystemStatus;
@@ -91,6 +92,9 @@ public final class StatusText {
                     .ifPresent(found -> lines.add("Redundant:  "
                             + (found.canLoseHost() ? style.ok("yes") : style.error("NO")) + "; " + found.reason()));
         }
+        status.lastBackup()
+                .ifPresent(backup -> lines.add("Backup:     " + backup.describeAge(Instant.now()) + " ago, in "
+                        + Printable.of(backup.directory()) + " on " + backup.node()));
         status.pause().ifPresent(pause -> lines.add("Paused:     " + style.warning(pause.format())));
         status.recovery().ifPresent(recovery -> lines.addAll(recoveryLines(recovery)));
         if (status.leader().isPresent()) {

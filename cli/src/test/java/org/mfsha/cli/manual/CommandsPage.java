@@ -82,6 +82,7 @@ public final class CommandsPage {
                         "DATA_PATH/local-mounts",
                         "the sessions of this host's mounts, which are removed after its next boot")
                 .item("DATA_PATH/evicted-sessions", "the removed sessions, whose mounts are refused if they return")
+                .item("DATA_PATH/last-backup", "the time and the directory of this node's last `mfsha backup`")
                 .item("DATA_PATH/metaloggers", "the metaloggers' connections, which the next leader resets")
                 .item("DATA_PATH/last-served", "when a leader last served, which shortens the recovery after a restart")
                 .item("DATA_PATH/final-position", "the end of the changelog when the agent last stopped as the leader")

@@ -88,17 +88,8 @@ class GuideLabTest {
             { mfsfileinfo disk.img | grep 'chunk 1:'; mfsfileinfo 'mail 1.db'; } | grep -oE '[0-9A-F]{16}' >/root/lost
             """;
 
-    /** Copies what a backup job copies, and prints "complete" if that copy alone has the file "archived". */
-    private static final String TRY_BACKUP = """
-            rm -rf /root/backup /var/lib/trial && mkdir /root/backup
-            cp /etc/mfs/mfsmaster.cfg /etc/mfs/mfsexports.cfg /root/backup/
-            cp -r /var/lib/mfsha/archive /root/backup/ || exit 0 # The agent has just moved a file.
-            mfsha restore --from /root/backup --latest --into /var/lib/trial || exit 0 # The archive may still be empty.
-            if grep -q archived /var/lib/trial/metadata.mfs; then echo complete; fi
-            """;
-
     private static final String REINSTALL = """
-            rm -rf /var/lib/mfsha /root/backup /var/lib/trial /etc/mfs/*.cfg
+            rm -rf /var/lib/mfsha /root/backup /etc/mfs/*.cfg
             find /var/lib/mfs -mindepth 1 -delete
             dpkg --purge mfsha
             ssh root@w1 tar -C /root -c backup | tar -C /root -x
@@ -313,11 +304,7 @@ class GuideLabTest {
 
     private void serveFromCopyOfArchive(GuideRunner runner) throws Exception {
         shell("w1", "echo archived >/mnt/mfs/archived");
-        shell("m1", "mfsha switchover"); // m1 then archives its replica, without waiting for the next hour.
-        Await.until(
-                "the archive to have the new file",
-                Hosts.TIMEOUT.multipliedBy(2),
-                () -> shell("m1", TRY_BACKUP).endsWith("complete"));
+        shell("m1", "mfsha backup /root/backup");
         shell("m1", "tar -C /root -c backup | ssh root@w1 tar -C /root -x");
         shell("w1", "echo later >/mnt/mfs/later");
         shell("m1", "systemctl disable mfsha moosefs-master");

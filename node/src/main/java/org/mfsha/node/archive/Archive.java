@@ -154,7 +154,7 @@ public record Archive(Path root, CompressionThrottle throttle) {
             Timeline archived = read().timelineOf(replica.branch());
             Optional<Long> missing = archived.firstMissingVersion(replica);
             if (missing.isPresent()) {
-                add(
+                var _ = add(
                         replica.slices(missing.get(), missing.get() + ENTRIES_PER_FILE)
                                 .getFirst(),
                         archived.branch());
@@ -170,13 +170,14 @@ public record Archive(Path root, CompressionThrottle throttle) {
 
     /** Archives a checkpoint that belongs to the given branch. */
     public void add(Segment checkpoint, Branch branch) throws IOException {
-        add(new Timeline.Slice(checkpoint, checkpoint.first(), checkpoint.next()), branch);
+        var _ = add(new Timeline.Slice(checkpoint, checkpoint.first(), checkpoint.next()), branch);
     }
 
-    void add(Timeline.Slice slice, Branch branch) throws IOException {
+    /** Archives a part of a segment, and returns the new segment. */
+    Segment add(Timeline.Slice slice, Branch branch) throws IOException {
         Segment source = slice.segment();
         var times = new LongSummaryStatistics();
-        write(out -> {
+        Path file = write(out -> {
             if (source.isCheckpoint()) {
                 source.copy(out);
                 times.accept(source.latest());
@@ -191,29 +192,39 @@ public record Archive(Path root, CompressionThrottle throttle) {
             long earliest = Math.min(latest, times.getMin());
             return preparePath(source.withRange(slice.from(), slice.until(), earliest, latest), branch);
         });
+        return Segment.fromFileName(source.metadataId(), source.epoch(), file).orElseThrow();
     }
 
     /** Returns the archive path of a segment, after creating its epoch directory and writing the lineage file there. */
-    Path preparePath(Segment segment, Branch branch) throws IOException {
-        Path directory = Files.createDirectories(root.resolve(String.format(
-                Locale.ROOT, "epoch-%06d-%s", segment.epoch(), Long.toUnsignedString(segment.metadataId()))));
+    private Path preparePath(Segment segment, Branch branch) throws IOException {
+        return prepareDirectory(segment.metadataId(), segment.epoch(), branch).resolve(segment.fileName());
+    }
+
+    /** Records a branch, whose last epoch need not have any segment. */
+    void addLineage(Branch branch) throws IOException {
+        var _ = prepareDirectory(branch.metadataId(), branch.epoch(), branch);
+    }
+
+    private Path prepareDirectory(long metadataId, long epoch, Branch branch) throws IOException {
+        Path directory = Files.createDirectories(
+                root.resolve(String.format(Locale.ROOT, "epoch-%06d-%s", epoch, Long.toUnsignedString(metadataId))));
         DurableFile.write(
                 directory.resolve(LINEAGE),
-                LineageText.lines(branch.lineage().upTo(segment.epoch()).latest(EPOCHS_PER_LINEAGE)));
+                LineageText.lines(branch.lineage().upTo(epoch).latest(EPOCHS_PER_LINEAGE)));
         DurableFile.fsyncDirectory(root);
-        return directory.resolve(segment.fileName());
+        return directory;
     }
 
     /** Replaces a file with a compressed copy. After a crash, at least one of the two exists. */
     public void compress(Path file) throws IOException {
-        write(out -> {
+        var _ = write(out -> {
             Files.copy(file, out);
             return file.resolveSibling(file.getFileName() + ".zst");
         });
         Files.delete(file);
     }
 
-    private void write(ContentWriter content) throws IOException {
+    private Path write(ContentWriter content) throws IOException {
         DataFormat.record(Files.createDirectories(root));
         Path unfinished = root.resolve(UNFINISHED);
         FileTrees.delete(unfinished);
@@ -225,6 +236,7 @@ public record Archive(Path root, CompressionThrottle throttle) {
                 }
             });
             DurableFile.install(unfinished, requireNonNull(target.get()));
+            return requireNonNull(target.get());
         } finally {
             Files.deleteIfExists(unfinished);
         }
@@ -285,8 +297,15 @@ public record Archive(Path root, CompressionThrottle throttle) {
 
     /** Deletes the epoch directories that contain only a lineage file. */
     public void removeEmpty() throws IOException {
+        removeEmpty(Long.MAX_VALUE);
+    }
+
+    /** Like {@link #removeEmpty()}, for the epochs before the given one. */
+    void removeEmpty(long beforeEpoch) throws IOException {
         for (Path directory : list(root)) {
-            if (EPOCH.matcher(directory.getFileName().toString()).matches()
+            Matcher name = EPOCH.matcher(directory.getFileName().toString());
+            if (name.matches()
+                    && Long.parseLong(name.group(1)) < beforeEpoch
                     && list(directory).equals(List.of(directory.resolve(LINEAGE)))) {
                 remove(directory);
             }

@@ -145,6 +145,15 @@ public record Catalogue(
                 .sum();
     }
 
+    /** Returns the size of the largest checkpoint that is not compressed; 0 if there is none. */
+    long checkpointBytes() {
+        return segments.stream()
+                .filter(segment -> segment.isCheckpoint() && !segment.isArchived())
+                .mapToLong(segment -> FileReadTracker.size(segment.file()))
+                .max()
+                .orElse(0);
+    }
+
     /** Returns the number of replicas that are not yet fully archived. */
     public long unarchivedReplicas() {
         return segments.stream()

@@ -96,7 +96,7 @@ public final class Restorer {
     public MetadataFile restoreInDataPath(Timeline timeline, RestoreTarget restoreTarget, Path destination)
             throws IOException, InterruptedException {
         FileTrees.delete(destination);
-        return restoreInto(timeline, restoreTarget, destination);
+        return restoreInto(timeline, restoreTarget, TrialRestore.createEnterable(destination));
     }
 
     private MetadataFile restoreInto(Timeline timeline, RestoreTarget restoreTarget, Path destination)

@@ -174,6 +174,11 @@ public final class ConfigReader {
         return readPart(file, Key.DATA_PATH, Key.MASTER_PROGRAM, Key.MASTER_CFG).masterFiles();
     }
 
+    /** Returns the value of a key. Validates only that key. */
+    public <T> T readValue(Path file, Key<T> key) throws ConfigException {
+        return readPart(file, key).value(key);
+    }
+
     /** Returns whether {@code ELECTION} is {@code external}. Validates only that key. */
     public boolean readIsExternal(Path file) throws ConfigException {
         return readPart(file, Key.ELECTION).value(Key.ELECTION) == ElectionMode.EXTERNAL;

@@ -20,6 +20,7 @@ import java.util.TreeMap;
  * @param takeover the latest takeover if the node has performed it, without its lost changes and its recovery
  * @param serving present while the node's mfsmaster serves
  * @param metaloggers the metaloggers that the node remembers
+ * @param backup the last backup that was made on the node
  */
 public record NodeReport(
         List<Problem> problems,
@@ -29,7 +30,8 @@ public record NodeReport(
         Optional<String> pauseFailure,
         Optional<TakeoverRecord> takeover,
         Optional<Serving> serving,
-        Optional<List<KnownMetalogger>> metaloggers) {
+        Optional<List<KnownMetalogger>> metaloggers,
+        Optional<BackupStatus> backup) {
     /** Makes immutable copies of the lists. */
     public NodeReport {
         problems = List.copyOf(problems);
@@ -44,6 +46,7 @@ public record NodeReport(
                 Optional.empty(),
                 List.of(),
                 List.of(),
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),

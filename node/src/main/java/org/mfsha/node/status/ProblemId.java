@@ -716,6 +716,15 @@ public enum ProblemId {
 
             Remedy: Increase `ARCHIVE_MAX_SIZE`.
             """),
+    BACKUP_OVERDUE(MINOR, LOCAL, Guide.BACK_UP, """
+            The newest run of `mfsha backup` that any node reports is more than 26 hours old. A cluster that has never
+            made a backup does not list this.
+
+            Usual causes: The job fails, or its host is down. The backup was made once by hand, and no job repeats it.
+
+            Remedy: Read `journalctl -u mfsha-backup`, or [enable the timer](../guide/backup.md#back-up-the-metadata).
+            If you now make backups in another way, delete the file `last-backup` in each node's `DATA_PATH`.
+            """),
     OUTDATED_FILES(MINOR, SHARED, Guide.PROBLEM_LIST, """
             The agent could not rename the outdated metadata in MooseFS's own directory, so backup jobs may copy it.
 

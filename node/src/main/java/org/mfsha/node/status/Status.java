@@ -22,6 +22,7 @@ import java.util.Optional;
  * @param recovery the progress or result of the leader's recovery after its takeover; empty if no leader reports one
  * @param redundancy whether the cluster can lose a host now; always present in a reply of the agent
  * @param fileSystem the chunkservers, mounts and chunks; empty if no leader reports them
+ * @param lastBackup the newest backup that any node has reported to this one; empty if there is none
  */
 public record Status(
         String node,
@@ -39,10 +40,54 @@ public record Status(
         Optional<SynchronousStatus> synchronous,
         Optional<RecoveryStatus> recovery,
         Optional<Redundancy> redundancy,
-        Optional<FileSystemStatus> fileSystem) {
+        Optional<FileSystemStatus> fileSystem,
+        Optional<BackupStatus> lastBackup) {
     public Status {
         nodes = List.copyOf(nodes);
         problems = List.copyOf(problems);
+    }
+
+    /** Creates a status without a backup. */
+    public Status(
+            String node,
+            Optional<String> leader,
+            Optional<String> noLeaderReason,
+            Optional<NoLeaderId> noLeaderId,
+            long epoch,
+            long leaseRemainingMillis,
+            Optional<String> virtualIp,
+            Optional<String> virtualIpHolder,
+            List<NodeStatus> nodes,
+            Optional<TakeoverRecord> lastTakeover,
+            List<Problem> problems,
+            Optional<PauseStatus> pause,
+            Optional<SynchronousStatus> synchronous,
+            Optional<RecoveryStatus> recovery,
+            Optional<Redundancy> redundancy,
+            Optional<FileSystemStatus> fileSystem) {
+        this(
+                node,
+                leader,
+                noLeaderReason,
+                noLeaderId,
+                epoch,
+                leaseRemainingMillis,
+                virtualIp,
+                virtualIpHolder,
+                nodes,
+                lastTakeover,
+                problems,
+                pause,
+                synchronous,
+                recovery,
+                redundancy,
+                fileSystem,
+                Optional.empty());
+    }
+
+    /** Returns a copy with the last backup replaced. */
+    public Status withLastBackup(Optional<BackupStatus> backup) {
+        return with(lastTakeover, problems, redundancy, backup);
     }
 
     /** Returns whether a reachable node may have problems that this status does not list. */
@@ -63,14 +108,18 @@ public record Status(
 
     /** Returns a copy with the last takeover replaced. */
     public Status withLastTakeover(Optional<TakeoverRecord> takeover) {
-        return with(takeover, problems, redundancy);
+        return with(takeover, problems, redundancy, lastBackup);
     }
 
     Status withRedundancy(Redundancy answer, List<Problem> listed) {
-        return with(lastTakeover, listed, Optional.of(answer));
+        return with(lastTakeover, listed, Optional.of(answer), lastBackup);
     }
 
-    private Status with(Optional<TakeoverRecord> takeover, List<Problem> listed, Optional<Redundancy> answer) {
+    private Status with(
+            Optional<TakeoverRecord> takeover,
+            List<Problem> listed,
+            Optional<Redundancy> answer,
+            Optional<BackupStatus> backup) {
         return new Status(
                 node,
                 leader,
@@ -87,6 +136,7 @@ public record Status(
                 synchronous,
                 recovery,
                 answer,
-                fileSystem);
+                fileSystem,
+                backup);
     }
 }

@@ -8,7 +8,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.takeover.replay.RejectedEntry;
@@ -131,6 +133,11 @@ public final class RejectedEntries {
         blocking = Optional.empty();
         LOG.log(Level.WARNING, "{0}; this entry will be skipped from now on", entry.describe());
         return entry;
+    }
+
+    /** Returns the versions of the skipped entries. */
+    public Set<Long> skippedVersions() {
+        return skipped.stream().map(RejectedEntry::version).collect(Collectors.toUnmodifiableSet());
     }
 
     /** Returns the length of the skip list, which only grows. */

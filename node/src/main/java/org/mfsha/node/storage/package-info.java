@@ -13,6 +13,7 @@
  * DATA_PATH/local-mounts        the sessions of this host's mounts, which are removed after its next boot
  * DATA_PATH/evicted-sessions    the removed sessions, whose mounts are refused if they return
  * DATA_PATH/metaloggers         the metaloggers' connections, which the next leader resets
+ * DATA_PATH/last-backup         the last completed run of mfsha backup
  * DATA_PATH/final-position      the end of the log when the agent last shut down as the leader
  * DATA_PATH/replicas/N/         one directory per replica, never shared with an earlier term as leader:
  *     metadata.mfs.back         a checkpoint

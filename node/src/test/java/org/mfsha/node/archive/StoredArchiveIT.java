@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -40,5 +42,23 @@ class StoredArchiveIT {
         List<String> names = new ArrayList<>();
         new TolerantReader().read(restored, "EDGE", edge -> names.add(FileName.of(edge.content("name"))));
         assertThat(names).containsExactlyInAnyOrder(files.split(" "));
+    }
+
+    @Test
+    void trialRestoreLeavesNoMetadataBehind() throws Exception {
+        assumeTrue(Files.isExecutable(ReferenceMaster.PROGRAM), "mfsmaster is not installed");
+        assumeTrue(!MasterProgram.version(ReferenceMaster.PROGRAM).startsWith("3."), "the archives need MooseFS 4");
+        Path cfg = Files.writeString(directory.resolve("mfsmaster.cfg"), "WORKING_USER = root\nWORKING_GROUP = root\n");
+        Path data = StoredData.copy("0.7.0/standby", directory);
+        Catalogue node = Catalogue.ofNode(data);
+        MetadataFile restored;
+
+        try (TrialRestore trial = TrialRestore.open(new MasterFiles(data, ReferenceMaster.PROGRAM, cfg), "backup")) {
+            assertThat(trial.obstacle(node)).isEmpty();
+            restored = trial.restore(node.timelineEndingAt(Optional.empty()), 40, Set.of(), new Progress());
+            assertThat(MetadataFile.open(restored.path()).version()).isEqualTo(40);
+        }
+
+        assertThat(restored.path().getParent()).isEmptyDirectory();
     }
 }

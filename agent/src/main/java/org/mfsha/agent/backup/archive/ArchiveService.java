@@ -23,6 +23,7 @@ import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.node.archive.Archive;
 import org.mfsha.node.archive.Branch;
 import org.mfsha.node.archive.Catalogue;
+import org.mfsha.node.archive.DiskSpace;
 import org.mfsha.node.archive.ReplicaDirScanner;
 import org.mfsha.node.archive.Segment;
 import org.mfsha.node.archive.Timeline;
@@ -30,6 +31,7 @@ import org.mfsha.node.config.ByteSize;
 import org.mfsha.node.config.Config;
 import org.mfsha.node.config.Key;
 import org.mfsha.node.status.ArchiveStatus;
+import org.mfsha.node.status.BackupStatus;
 import org.mfsha.node.status.Problem;
 import org.mfsha.node.status.ProblemId;
 import org.mfsha.node.storage.ReplicaDirStore;
@@ -44,6 +46,7 @@ import org.mfsha.node.workers.Workers;
 public final class ArchiveService implements AutoCloseable {
     private static final Logger LOG = System.getLogger(ArchiveService.class.getName());
     private static final long POLL_INTERVAL_SECONDS = 10;
+    private static final long BACKUP_POLL_SECONDS = 2;
     private static final long PRUNE_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long CLOSE_TIMEOUT_SECONDS = 5;
     private static final long PAUSE_POLL_MILLIS = 200;
@@ -69,6 +72,7 @@ public final class ArchiveService implements AutoCloseable {
     private long checkpointBytes; // the size of the replica's checkpoint, as last known to this node
     private List<Problem> prunerProblems = List.of();
     private volatile Config config;
+    private volatile Optional<BackupStatus> lastBackup = Optional.empty();
     private volatile List<Problem> problems = List.of();
     private volatile Optional<ArchiveStatus> status = Optional.empty();
 
@@ -149,6 +153,21 @@ public final class ArchiveService implements AutoCloseable {
     public void start() {
         var _ = executor.scheduleWithFixedDelay(
                 this::poll, POLL_INTERVAL_SECONDS, POLL_INTERVAL_SECONDS, TimeUnit.SECONDS);
+        var _ = executor.scheduleWithFixedDelay(this::readLastBackup, 0, BACKUP_POLL_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** Returns this node's last backup, as read within the last seconds. Does not block. */
+    public Optional<BackupStatus> lastBackup() {
+        return lastBackup;
+    }
+
+    /** Polls the file, because {@code mfsha backup} writes it. */
+    void readLastBackup() {
+        try {
+            lastBackup = BackupStatus.read(config.local().dataPath());
+        } catch (IOException e) { // The previous backup then becomes overdue, unless the next one replaces the file.
+            LOG.log(Level.DEBUG, "could not read the record of the last backup: {0}", e.getMessage());
+        }
     }
 
     /** Applies new settings, starting with the next poll. */

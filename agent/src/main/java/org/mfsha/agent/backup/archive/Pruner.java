@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.mfsha.node.archive.Archive;
 import org.mfsha.node.archive.Branch;
+import org.mfsha.node.archive.Retention;
 import org.mfsha.node.archive.Segment;
 import org.mfsha.node.archive.Timeline;
 import org.mfsha.node.config.ByteSize;

@@ -15,6 +15,7 @@ import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.node.archive.Archive;
 import org.mfsha.node.archive.ReplicaDirScanner;
+import org.mfsha.node.archive.Retention;
 import org.mfsha.node.archive.Segment;
 import org.mfsha.node.archive.Timeline;
 import org.mfsha.node.storage.FileTrees;

@@ -108,6 +108,12 @@ final class ClusterMetrics {
                             .map(micros -> Sample.of(micros / 1e6))
                             .toList()),
             gauges(
+                    "mfsha_backup_timestamp_seconds",
+                    "Unix time of the newest backup that `mfsha backup` has made on any node.",
+                    snapshot -> snapshot.status().lastBackup().stream()
+                            .map(backup -> Sample.of(backup.at().toEpochMilli() / Metrics.MILLIS_PER_SECOND))
+                            .toList()),
+            gauges(
                     "mfsha_problems",
                     "Number of problems with the given ID, severity and impact in `mfsha status` on this node.",
                     snapshot -> Stream.of(ProblemId.values())

@@ -24,6 +24,7 @@ import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.node.archive.Archive;
 import org.mfsha.node.archive.ArchiveFixtures;
+import org.mfsha.node.archive.DiskSpace;
 import org.mfsha.node.archive.Segment;
 import org.mfsha.node.config.Config;
 import org.mfsha.node.config.TestConfig;

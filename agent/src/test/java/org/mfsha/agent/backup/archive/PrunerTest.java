@@ -17,6 +17,7 @@ import org.mfsha.node.archive.Archive;
 import org.mfsha.node.archive.ArchiveFixtures;
 import org.mfsha.node.archive.Branch;
 import org.mfsha.node.archive.ReplicaDirScanner;
+import org.mfsha.node.archive.Retention;
 import org.mfsha.node.archive.Timeline;
 import org.mfsha.node.status.Problem;
 import org.mfsha.node.status.ProblemId;

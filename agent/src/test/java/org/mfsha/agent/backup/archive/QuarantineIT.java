@@ -21,6 +21,7 @@ import org.mfsha.node.archive.ArchiveFixtures;
 import org.mfsha.node.archive.Branch;
 import org.mfsha.node.archive.Catalogue;
 import org.mfsha.node.archive.ReplicaDirScanner;
+import org.mfsha.node.archive.Retention;
 import org.mfsha.node.archive.Segment;
 import org.mfsha.node.storage.Ownership;
 import org.mfsha.node.storage.QuarantineMarker;

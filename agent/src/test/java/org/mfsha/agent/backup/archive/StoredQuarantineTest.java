@@ -10,6 +10,7 @@ import java.nio.file.attribute.UserPrincipal;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.node.archive.Archive;
+import org.mfsha.node.archive.Retention;
 import org.mfsha.node.storage.Ownership;
 import org.mfsha.node.storage.ReplicaDirStore;
 import org.mfsha.node.storage.StoredData;

@@ -92,6 +92,29 @@ public final class PathResolver {
         return resolver;
     }
 
+    /**
+     * Returns one path for each of a few thousand inodes of a checkpoint, in their order. A path whose start is unknown
+     * begins with the inode of a directory.
+     */
+    public static List<String> paths(MetadataFile checkpoint, List<Long> inodes) throws IOException {
+        var resolver = new PathResolver();
+        Set<Long> visited = new HashSet<>(Set.of(ROOT));
+        Set<Long> wanted = Set.copyOf(inodes);
+        for (int level = 0; level < MAX_LEVELS && !wanted.isEmpty(); level++) {
+            Map<Long, DirEntry> found = new HashMap<>();
+            findInEdges(checkpoint, wanted, found);
+            resolver.entries.putAll(found);
+            wanted = found.values().stream()
+                    .map(DirEntry::parent)
+                    .filter(visited::add)
+                    .collect(Collectors.toSet());
+        }
+        return inodes.stream()
+                .map(resolver::resolve)
+                .map(path -> (path.isAbsolute() ? "" : "inode " + path.ancestor()) + "/" + path.path())
+                .toList();
+    }
+
     private Map<Long, DirEntry> find(
             Set<Long> wanted, long untilVersion, Optional<MetadataFile> checkpoint, List<Path> changelogs)
             throws IOException {
@@ -114,9 +137,13 @@ public final class PathResolver {
     private static void findInCheckpoint(MetadataFile checkpoint, Set<Long> wanted, Map<Long, DirEntry> found)
             throws IOException {
         Optional<MetadataFile.Section> section = checkpoint.section("EDGE");
-        if (section.isEmpty() || section.get().lengthBytes() > MAX_EDGE_SECTION_BYTES) {
-            return;
+        if (section.isPresent() && section.get().lengthBytes() <= MAX_EDGE_SECTION_BYTES) {
+            findInEdges(checkpoint, wanted, found);
         }
+    }
+
+    private static void findInEdges(MetadataFile checkpoint, Set<Long> wanted, Map<Long, DirEntry> found)
+            throws IOException {
         new TolerantReader().read(checkpoint, "EDGE", record -> {
             long parent = record.value("in directory");
             if (parent != 0 && wanted.contains(record.value("inode"))) {

@@ -1,4 +1,4 @@
-package org.mfsha.agent.backup.archive;
+package org.mfsha.node.archive;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -6,8 +6,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.mfsha.node.archive.Segment;
-import org.mfsha.node.archive.Timeline;
 
 /**
  * Selects the files to delete from an archive. Has no side effects.
@@ -19,7 +17,7 @@ import org.mfsha.node.archive.Timeline;
  *       deleted before they expire, because the archive may hold the only copy.
  * </ul>
  */
-final class Retention {
+public final class Retention {
     private Retention() {}
 
     /**
@@ -30,14 +28,15 @@ final class Retention {
      * @param mayHoldLostChanges whether the item may contain the only copy of lost changelog entries
      * @param segment the segment, or empty for a quarantine directory
      */
-    record Item(Path path, long bytes, long archivedAtSeconds, boolean mayHoldLostChanges, Optional<Segment> segment) {
+    public record Item(
+            Path path, long bytes, long archivedAtSeconds, boolean mayHoldLostChanges, Optional<Segment> segment) {
         private boolean isIn(Set<Segment> segments) {
             return segment.filter(segments::contains).isPresent();
         }
     }
 
     /** The paths to delete and the total size of the remaining items. */
-    record RetentionDecision(List<Path> paths, long remainingBytes) {}
+    public record RetentionDecision(List<Path> paths, long remainingBytes) {}
 
     /**
      * Selects the items to delete.
@@ -46,7 +45,7 @@ final class Retention {
      * @param maxBytes the maximum total size of all items
      * @param cutoffSeconds the time before which items have expired, in seconds since 1970
      */
-    static RetentionDecision decide(List<Item> items, Timeline timeline, long maxBytes, long cutoffSeconds) {
+    public static RetentionDecision decide(List<Item> items, Timeline timeline, long maxBytes, long cutoffSeconds) {
         long pivot = timeline.checkpoints().stream()
                 .filter(checkpoint -> checkpoint.latest() <= cutoffSeconds)
                 .reduce((_, later) -> later)

@@ -1,4 +1,4 @@
-package org.mfsha.agent.backup.archive;
+package org.mfsha.node.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,10 +9,6 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.mfsha.core.history.Lineage;
-import org.mfsha.node.archive.ArchiveFixtures;
-import org.mfsha.node.archive.Branch;
-import org.mfsha.node.archive.Segment;
-import org.mfsha.node.archive.Timeline;
 
 /**
  * Tests the retention rules. Version V is created at second V. Epoch 1 ends at version 500; its entries beyond that

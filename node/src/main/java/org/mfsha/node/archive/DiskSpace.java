@@ -1,4 +1,4 @@
-package org.mfsha.agent.backup.archive;
+package org.mfsha.node.archive;
 
 import java.io.File;
 import java.io.IOException;
@@ -10,24 +10,24 @@ import org.mfsha.moosefs.files.DurableFile;
  *
  * @param usableBytes the free space that mfsmaster's user can use
  */
-record DiskSpace(long usableBytes, long totalBytes) {
+public record DiskSpace(long usableBytes, long totalBytes) {
     /** No archive file is written below this, which leaves the changelogs their preallocated blocks. */
-    static final long MIN_BYTES_TO_WRITE = 32L << 20;
+    public static final long MIN_BYTES_TO_WRITE = 32L << 20;
 
     /** A replica's replacement, and the two copies that a verification downloads and rebuilds. */
     private static final int CHECKPOINTS = 3;
 
-    private static final long MIN_MARGIN_BYTES = 256L << 20;
+    static final long MIN_MARGIN_BYTES = 256L << 20;
     private static final long MAX_MARGIN_BYTES = 2L << 30;
 
     /** Measures the space. */
     @FunctionalInterface
-    interface Gauge {
+    public interface Gauge {
         DiskSpace measure() throws IOException;
     }
 
     /** Measures the file system of a directory, which is created if necessary. */
-    static DiskSpace of(Path directory) throws IOException {
+    public static DiskSpace of(Path directory) throws IOException {
         // Unlike a FileStore, a File does not read the list of mounts.
         File file = DurableFile.createDirectories(directory).toFile();
         var space = new DiskSpace(file.getUsableSpace(), file.getTotalSpace());
@@ -43,7 +43,7 @@ record DiskSpace(long usableBytes, long totalBytes) {
     }
 
     /** Returns how much must be deleted to reach the floor; 0 if the disk has enough free space. */
-    long missingBytes(long checkpointBytes) {
+    public long missingBytes(long checkpointBytes) {
         return Math.max(0, floorBytes(checkpointBytes) - usableBytes);
     }
 }
