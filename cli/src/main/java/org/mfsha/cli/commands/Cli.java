@@ -146,6 +146,7 @@ public final class Cli {
                 new Entry("Maintenance", new KeygenCommand(), "create a cluster key"),
                 new Entry("Maintenance", new RotateKeyCommand(), "replace the cluster key"),
                 new Entry("Recovery", new EvictCommand(), "release the file locks of a host that is off"),
+                new Entry("Recovery", new UndeleteCommand(), "bring a removed file or directory back"),
                 new Entry("Recovery", new ArchiveCommand(), "list or verify the archived metadata"),
                 new Entry("Recovery", new RestoreCommand(), "write earlier metadata to a directory"),
                 new Entry("Recovery", new RollbackCommand(), "return the file system to an earlier time"),
