@@ -193,7 +193,7 @@ final class ArchitectureTest {
     /** A component that takes one of these records hides what it uses. */
     @Test
     void onlyClassesThatConnectComponentsTakeAllSharedParts() {
-        assertThat(usersOf("org.mfsha.agent.runtime.Cluster")).containsOnly("Agent", "AgentOperations", "Candidate");
+        assertThat(usersOf("org.mfsha.agent.runtime.Cluster")).containsOnly("Agent", "AgentOperations", "AgentTasks", "Candidate", "CandidateOperations");
         assertThat(usersOf(LeaderContext.class.getName()))
                 .containsOnly("Cluster", "ReplicaController", "Takeover", "ActiveMaster", "ChunkTasks");
     }
