@@ -181,13 +181,15 @@ final class BufferedWrites {
             write.lockedNanos = write.requested ? 0 : now - write.since;
             write.requested = false;
             write.ended = true;
+            write.answeredAt = now;
             write.expiresAt = now + FOLLOW_UP_WINDOW;
         });
     }
 
     /**
      * Records a client's WRITE_CHUNK_END. If the write has failed, or may have, appends to the file keep waiting until
-     * the client has retried it. That wait grows with each failure, as the client's sleep before a retry does.
+     * the client has retried it. That wait grows as the client's sleep before a retry does, so it stays short for a
+     * program that overwrites without a pause.
      */
     void ended(Request end, Slot slot, long now) {
         Messages.WriteResult result = Messages.writeResult(end.packet());
@@ -264,8 +266,12 @@ final class BufferedWrites {
         if (previous != null) {
             // The client's pause before this retry shows how long it sleeps by now. That includes the effect of
             // failures before the takeover, which the proxy has not seen.
-            long pause = previous.refused ? now - previous.answeredAt : 0;
-            write.backoff = Math.max(pause, previous.backoff + MooseConstants.RETRY_STEP.toNanos());
+            long pause = previous.refused || previous.ended ? now - previous.answeredAt : 0;
+            // After some refusals, the client counts a failure, but sleeps only briefly (writedata.c, write_worker).
+            // An end that may be a success is followed by the full sleep if it was a failure that counts.
+            boolean sleepIsKnown = previous.ended && !previous.refused;
+            write.backoff =
+                    Math.max(pause, previous.backoff + (sleepIsKnown ? 0 : MooseConstants.RETRY_STEP.toNanos()));
         } else if (writes.size() < MAX_WRITES && writers.getOrDefault(key.session, 0) < MAX_WRITES_OF_SESSION) {
             writers.merge(key.session, 1, Integer::sum);
         } else {
