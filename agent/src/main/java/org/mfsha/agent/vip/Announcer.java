@@ -22,6 +22,7 @@ import org.mfsha.agent.network.messages.ClientConnection;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.ArpSocket;
 import org.mfsha.linux.net.InterfaceAddresses;
+import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TcpTickle;
 import org.mfsha.moosefs.wire.MooseConstants;
 import org.mfsha.node.config.VirtualIpConfig;
@@ -233,6 +234,7 @@ final class Announcer {
 
     private void repeatAnnouncement(List<ClientConnection> connections, CountDownLatch cancelled)
             throws InterruptedException {
+        hurryLocalMounts();
         try {
             for (long delay : REPEAT_MILLIS) {
                 if (cancelled.await(delay, TimeUnit.MILLISECONDS) || !isAssignedLocally()) {
@@ -246,6 +248,27 @@ final class Announcer {
                     "could not read the addresses of the network interface; stopped announcing the virtual IP",
                     e);
         }
+    }
+
+    /**
+     * Tickles the mounts on this host that are trying to connect. One that has noticed the new address before mfsmaster
+     * listened would repeat its SYN only after a second. An unexpected ACK makes it do so at once (tcp_input.c,
+     * tcp_rcv_synsent_state_process, since Linux 5.6). Failures are only logged.
+     */
+    void hurryLocalMounts() {
+        try {
+            tickle(TcpConnections.entries(connection -> isClientEndpoint(connection.remote())).stream()
+                    .filter(TcpConnections.Entry::connecting)
+                    .map(entry -> new ClientConnection(entry.connection().local(), clientPort))
+                    .toList());
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not list the connections of local mounts: {0}", e.getMessage());
+        }
+    }
+
+    private boolean isClientEndpoint(InetSocketAddress endpoint) {
+        return endpoint.getPort() == clientPort
+                && configs.stream().map(VirtualIpConfig::address).anyMatch(endpoint.getAddress()::equals);
     }
 
     private void announceOnce(List<ClientConnection> connections) {

@@ -24,6 +24,7 @@ import org.mfsha.agent.master.standby.PrivateHost;
 import org.mfsha.agent.network.messages.ClientConnection;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.node.config.VirtualIpConfig;
+import org.mfsha.node.testing.Await;
 
 /** Tests {@link HostVirtualIp} in a network namespace. */
 final class HostVirtualIpIT {
@@ -184,6 +185,32 @@ final class HostVirtualIpIT {
     private static void connectFrom(int port, SocketChannel socket) throws IOException {
         shell("echo " + port + " " + port + " >/proc/sys/net/ipv4/ip_local_port_range");
         socket.connect(new InetSocketAddress(OWN_ADDRESS.getAddress(), 80));
+    }
+
+    /** The kernel alone repeats the SYN after a second. An attempt that takes as long is repeated. */
+    @Test
+    void localMountWhoseSynCameTooEarlyConnectsBeforeItsTimeout() throws Exception {
+        host.run(() -> {
+            shell("ip address add 10.0.0.100/32 dev " + host.virtualIp().interfaceName());
+            var announcer = new Announcer(List.of(host.virtualIp()), 9421, known);
+            try (VirtualIp virtualIp = open(host.virtualIp())) {
+                virtualIp.firewall().prepareTakeover();
+                Await.until("an early connection", () -> connectsEarly(announcer));
+            }
+        });
+    }
+
+    private static boolean connectsEarly(Announcer announcer) throws IOException, InterruptedException {
+        try (var mount = SocketChannel.open(StandardProtocolFamily.INET)) {
+            mount.bind(new InetSocketAddress(OWN_ADDRESS.getAddress(), 0)).configureBlocking(false);
+            long deadline = System.nanoTime() + Duration.ofMillis(900).toNanos();
+            assertThat(mount.connect(new InetSocketAddress("10.0.0.100", 9421))).isFalse();
+            try (var _ = new ServerSocket(9421)) {
+                announcer.hurryLocalMounts();
+                Await.until("the repeated SYN", mount::finishConnect);
+                return System.nanoTime() - deadline < 0;
+            }
+        }
     }
 
     /** The automatic repetitions do not disturb the count, because virtual threads run outside the namespace. */
