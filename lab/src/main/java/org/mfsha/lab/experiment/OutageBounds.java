@@ -37,6 +37,9 @@ final class OutageBounds {
     private static final long TAKEOVER_MILLIS =
             2 * DETECTION_MILLIS + LEASE_MILLIS + MARGIN_MILLIS + CLIENT_RECONNECT_MILLIS;
 
+    /** The limit of a drain, and one round of the chunkservers' reconnections. The mounts reconnect at once. */
+    static final long SWITCHOVER_MILLIS = 1500 + 1000;
+
     /**
      * After a "no copies" reply mfsmount waits 10 s (readdata.c, 3.0.117), and chunkservers reconnect on whole seconds.
      */
@@ -236,6 +239,16 @@ final class OutageBounds {
     /** Returns whether the fault may cause a takeover, including a short one that can cost the leader its lease. */
     static boolean mayReplaceLeader(InjectedFault fault) {
         return mayCauseTakeover(fault) || fault.kind().outage == Outage.PAUSE;
+    }
+
+    /**
+     * Returns whether the fault may end a mount that holds a chunk lock of the running mfsmaster. The leader switches
+     * over once to release such a lock, when the host has rebooted.
+     */
+    static boolean mayAbandonChunkLock(InjectedFault fault) {
+        return fault.replication() != Replication.PLAIN
+                && fault.kind().role == Role.STANDBY
+                && fault.kind().killsHost(Role.STANDBY);
     }
 
     /** Returns whether the fault lasts long enough for a mount to close its silent connection. */

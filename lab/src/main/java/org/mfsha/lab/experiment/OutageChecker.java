@@ -40,8 +40,10 @@ final class OutageChecker {
         this.observation = observation;
         this.faults = observation.faults();
         this.verdict = verdict;
-        this.metadataMillis = OutageBounds.metadataMillis(faults, observation.hadExpectedTakeover(), replayMillis);
-        this.dataMillis = OutageBounds.dataMillis(faults, observation.hadExpectedTakeover(), replayMillis);
+        boolean hadTakeover = observation.hadExpectedTakeover();
+        long releaseMillis = observation.releasingSwitchovers() * OutageBounds.SWITCHOVER_MILLIS;
+        this.metadataMillis = OutageBounds.metadataMillis(faults, hadTakeover, replayMillis) + releaseMillis;
+        this.dataMillis = OutageBounds.dataMillis(faults, hadTakeover, replayMillis) + releaseMillis;
     }
 
     /**

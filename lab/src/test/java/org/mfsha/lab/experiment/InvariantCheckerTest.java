@@ -530,6 +530,22 @@ class InvariantCheckerTest {
     }
 
     @Test
+    void extendsBoundsByOneSwitchoverOnlyIfThatCanHaveReleasedTheLocksOfAStandbysHost() {
+        scenario.worstNanos = 5 * SECOND;
+        assertThat(violations(FaultKind.STANDBY_LOST)).contains(Rule.OUTAGE_IS_BOUNDED);
+
+        var switchover = new TakeoverInfo(
+                2, "m2", Optional.of("m1"), "switchover", 1, 2, Map.of(), List.of(), true, true, List.of());
+        scenario.takeovers = List.of(switchover);
+        assertThat(violations(FaultKind.STANDBY_LOST)).doesNotContain(Rule.OUTAGE_IS_BOUNDED);
+        assertThat(violations(FaultKind.WITNESS_LOST)).contains(Rule.OUTAGE_IS_BOUNDED);
+
+        scenario.takeovers = List.of(switchover, switchover);
+        scenario.worstNanos = 6 * SECOND;
+        assertThat(violations(FaultKind.STANDBY_LOST)).contains(Rule.OUTAGE_IS_BOUNDED);
+    }
+
+    @Test
     void extendsDataBoundIfLostHostIsAlsoChunkserver() {
         scenario.dataStallNanos = 20 * SECOND;
         assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
