@@ -27,11 +27,11 @@ final class RollbackDamage {
     private RollbackDamage() {}
 
     /**
-     * Returns the text for the confirmation. If the comparison fails, the text reports that, because the current metadata
-     * may be the very reason for the rollback.
+     * Returns the text for the confirmation. A failed comparison is only a warning, because damage to the current
+     * metadata may be the very reason for the rollback.
      */
     static String describe(MasterFiles master, Catalogue node, Api.Rollback request, Progress progress)
-            throws IOException, InterruptedException {
+            throws InterruptedException {
         try (TrialRestore trial = TrialRestore.open(master, "rollback")) {
             Optional<String> obstacle = trial.obstacle(node);
             if (obstacle.isPresent()) {
@@ -40,13 +40,11 @@ final class RollbackDamage {
             Timeline earlier = node.timelineEndingAt(Optional.of(request.epoch()));
             Timeline current = node.timelineEndingAt(Optional.empty());
             Set<Long> skipped = Set.copyOf(request.skipped());
-            try {
-                // The current metadata comes first, because mfsmaster soon renames the files that it is writing.
-                MetadataFile now = trial.restore(current, current.restorableEnd(), skipped, progress);
-                return compare(trial.restore(earlier, request.version(), skipped, progress), now);
-            } catch (IOException e) {
-                return unknown(Failures.message(e));
-            }
+            // The current metadata comes first, because mfsmaster soon renames the files that it is writing.
+            MetadataFile now = trial.restore(current, current.restorableEnd(), skipped, progress);
+            return compare(trial.restore(earlier, request.version(), skipped, progress), now);
+        } catch (IOException e) {
+            return unknown(Failures.message(e));
         }
     }
 

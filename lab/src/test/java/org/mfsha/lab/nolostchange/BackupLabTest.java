@@ -80,7 +80,6 @@ class BackupLabTest extends SharedClusterTests {
                 for name in untouched truncated purged trashed; do
                     echo old content | dd of=$name conv=fsync status=none
                 done
-                mfssettrashtime 0 purged
                 """, mount.toString());
         String version = succeed(leader, "backup", scratch.resolve("backup").toString())
                 .strip()
@@ -96,9 +95,15 @@ class BackupLabTest extends SharedClusterTests {
         try (Lab.TemporaryMount fresh = cluster.lab().mountTemporarily("client2")) {
             assertThat(fresh.path().resolve("trashed")).hasContent("old content");
             assertThat(fresh.path().resolve("untouched")).hasContent("old content");
-            assertThat(Commands.run(
-                            "mfsfileinfo", fresh.path().resolve("truncated").toString()))
-                    .doesNotContain("status:VALID");
+            Await.until(
+                    "the chunkservers to report the newer chunk",
+                    Cluster.TIMEOUT,
+                    () -> cluster.on(
+                                    "client2",
+                                    "mfsfileinfo",
+                                    fresh.path().resolve("truncated").toString())
+                            .output()
+                            .contains("WRONG VERSION"));
         }
         assertThat(succeed(standby, "backup", scratch.resolve("backup").toString()))
                 .as("a backup across the jump of the version")

@@ -14,6 +14,7 @@ import java.util.Optional;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.files.BoundedInput;
 import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.node.checks.MountEntry;
 import org.mfsha.node.config.SettingsFile;
 import org.mfsha.node.storage.DataFormat;
 import org.mfsha.node.storage.InstanceLock;
@@ -72,7 +73,8 @@ public final class BackupDirectory implements Closeable {
         if (existing.toRealPath().startsWith(dataPath.toRealPath())) {
             throw new IOException(directory + " is in DATA_PATH; specify a directory outside " + dataPath);
         }
-        if (isMooseFs(Files.getFileStore(existing))) {
+        FileStore store = Files.getFileStore(existing);
+        if (MountEntry.masterOf(store.name(), store.type()).isPresent()) {
             throw new IOException(directory + " is on MooseFS, which cannot be read without its metadata; specify a"
                     + " directory on another file system");
         }
@@ -90,11 +92,6 @@ public final class BackupDirectory implements Closeable {
     private static boolean isOwnName(String name) {
         return name.matches("archive|lock|lost\\+found|mfs[a-z]+\\.cfg(\\.saved)?(\\.new)?")
                 && !name.equals("mfsha.cfg");
-    }
-
-    /** A mount has the source {@code mfs#HOST:PORT} or the type {@code fuse.mfs} (mfsmount.c, make_fsname, 3.0.117). */
-    private static boolean isMooseFs(FileStore store) {
-        return store.name().startsWith("mfs#") || store.type().equals("fuse.mfs");
     }
 
     /** Returns the absolute path. */
