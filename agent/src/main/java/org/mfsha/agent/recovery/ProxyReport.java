@@ -19,6 +19,7 @@ record ProxyReport(
         long proxiedClientsTotal,
         int delayedRequests,
         long delayedTotal,
+        Duration longestDelay,
         int resolvedCreates,
         int replayedReplies,
         AppendRisks appendRisks,
@@ -26,8 +27,8 @@ record ProxyReport(
         Duration unresolvedOutage,
         Set<Long> unknownReservations) {
     /** The report of a recovery without a proxy. */
-    static final ProxyReport NONE =
-            new ProxyReport(false, 0, 0, 0, 0, 0, 0, AppendRisks.NONE, ResendReport.NONE, Duration.ZERO, Set.of());
+    static final ProxyReport NONE = new ProxyReport(
+            false, 0, 0, 0, 0, Duration.ZERO, 0, 0, AppendRisks.NONE, ResendReport.NONE, Duration.ZERO, Set.of());
 
     static ProxyReport of(RecoveryPolicy policy, int connections, long now) {
         boolean handingOver = policy.isHandingOver();
@@ -37,6 +38,7 @@ record ProxyReport(
                 policy.registeredTotal(),
                 policy.delayedRequests(),
                 policy.delayedTotal(),
+                policy.longestDelay(),
                 policy.resolvedCreates(),
                 policy.replayedReplies(),
                 policy.appendRisks(now),
@@ -54,6 +56,7 @@ record ProxyReport(
                 proxiedClientsTotal,
                 0,
                 delayedTotal,
+                longestDelay,
                 resolvedCreates,
                 replayedReplies,
                 appendRisks,

@@ -493,7 +493,8 @@ public final class Recovery implements AutoCloseable {
                         ? Optional.empty()
                         : current.monitor().waitingFor().or(() -> current.loop().flatMap(ProxyLoop::waitingFor)),
                 pacing.turn().isPresent(),
-                resendOutcome(counters.resends(), mountName));
+                resendOutcome(counters.resends(), mountName),
+                Optional.of(counters.longestDelay().toMillis()));
     }
 
     private Optional<ResendOutcome> resendOutcome(ResendReport report, LongFunction<Optional<String>> mountName) {

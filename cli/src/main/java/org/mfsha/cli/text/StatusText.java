@@ -327,11 +327,8 @@ public final class StatusText {
                         : "  mfsmaster did not start listening");
         takeover.recovery().ifPresent(recovery -> {
             lines.add("  recovery " + outcome(recovery));
-            lines.add("  "
-                    + recovery.proxiedClientsTotal()
-                            .map(count -> "proxied clients: " + count + ", ")
-                            .orElse("") + "delayed requests: " + recovery.delayedRequestsTotal()
-                    + ", resolved creates: " + recovery.resolvedCreates());
+            lines.add("  proxied clients: " + recovery.proxiedClientsTotal() + ", delayed requests: "
+                    + recovery.delayedRequestsTotal() + ", resolved creates: " + recovery.resolvedCreates());
         });
         addWarnings(takeover, lines);
         lines.add("  " + TakeoverNotes.of(takeover).verdict()

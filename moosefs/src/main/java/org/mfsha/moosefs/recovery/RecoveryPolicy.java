@@ -659,6 +659,11 @@ public final class RecoveryPolicy {
         return scheduler.delayedTotal();
     }
 
+    /** Returns the longest time for which a request has been delayed or retried. */
+    public Duration longestDelay() {
+        return Duration.ofNanos(scheduler.longestDelayNanos());
+    }
+
     /** Returns the total number of connections that the policy has kept for some time. */
     public long registeredTotal() {
         return clients.addedTotal();

@@ -32,6 +32,7 @@ final class RequestScheduler {
     private final Map<Slot, Set<Request>> contended = new HashMap<>();
 
     private long delayedTotal;
+    private long longestDelayNanos;
 
     /** @param forward sends a request to the master at the given time */
     RequestScheduler(Rule rule, ObjLongConsumer<Request> forward) {
@@ -86,6 +87,7 @@ final class RequestScheduler {
     }
 
     private void reconsider(Request request, long now) {
+        longestDelayNanos = Math.max(longestDelayNanos, now - request.arrivedAt());
         request.client().isolate(() -> {
             if (!rule.delays(request, now)) {
                 remove(request);
@@ -101,5 +103,9 @@ final class RequestScheduler {
 
     long delayedTotal() {
         return delayedTotal;
+    }
+
+    long longestDelayNanos() {
+        return longestDelayNanos;
     }
 }

@@ -63,6 +63,7 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
      * @param labels its labels, with bit 0 for A; 0 if it is not connected
      * @param full whether its regular disks have too little space for mfsmaster to put further copies there
      * @param totalBytes the size of its regular disks
+     * @param usedBytes their used space
      */
     public record Chunkserver(
             String address,
@@ -73,11 +74,12 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
             Disks disks,
             int labels,
             boolean full,
-            long totalBytes) {
+            long totalBytes,
+            long usedBytes) {
         /** Creates a chunkserver that is not full, without labels or a size. */
         public Chunkserver(
                 String address, int port, MooseVersion version, boolean connected, boolean maintenance, Disks disks) {
-            this(address, port, version, connected, maintenance, disks, 0, false, 0);
+            this(address, port, version, connected, maintenance, disks, 0, false, 0, 0);
         }
 
         /** Returns {@code ADDRESS:PORT}, which identifies the chunkserver. */
@@ -140,7 +142,8 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
         in.skip(4 + 4 + 4); // errors, load, grace
         int labels = in.i32();
         in.skip(1); // removal status
-        return new Chunkserver(address, port, version, (flags & 1) == 0, (flags & 2) != 0, disks, labels, full, total);
+        return new Chunkserver(
+                address, port, version, (flags & 1) == 0, (flags & 2) != 0, disks, labels, full, total, used);
     }
 
     private static Disks parseDisks(PayloadReader in, boolean regular) throws ProtocolException {

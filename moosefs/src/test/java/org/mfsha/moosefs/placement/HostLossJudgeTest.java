@@ -56,6 +56,7 @@ final class HostLossJudgeTest {
                         connected ? Disks.REGULAR : Disks.NONE,
                         Classes.labels(server),
                         server.contains("f"),
+                        0,
                         0));
             }
         }

@@ -216,7 +216,8 @@ final class Leader {
                                 Disks.REGULAR,
                                 0,
                                 false,
-                                SPACE_BYTES))
+                                SPACE_BYTES,
+                                0))
                         .toList(),
                 Collections.nCopies(master.chunks.placeholders, placeholder));
     }

@@ -36,7 +36,7 @@ class MasterProbeTest {
             assertThat(servers.servers())
                     .containsExactly(
                             new ChunkserverList.Chunkserver(
-                                    "10.0.0.1", 9422, master, true, false, Disks.REGULAR, 0, false, 1 << 30),
+                                    "10.0.0.1", 9422, master, true, false, Disks.REGULAR, 0, false, 1 << 30, 1 << 20),
                             new ChunkserverList.Chunkserver("10.0.0.2", 9422, none, false, false, Disks.NONE),
                             new ChunkserverList.Chunkserver("10.0.0.3", 9422, none, false, true, Disks.NONE));
             assertThat(servers.allConnected()).isFalse();
@@ -168,6 +168,7 @@ class MasterProbeTest {
                 .putInt(flagsAndVersion)
                 .putInt(0x0a000000 | host)
                 .putShort(8 + secondAddressBytes, (short) 9422)
+                .putLong(12 + secondAddressBytes, host == 1 ? 1 << 20 : 0) // used space
                 .putLong(20 + secondAddressBytes, host == 1 ? 1 << 30 : 0) // total space
                 .array();
     }

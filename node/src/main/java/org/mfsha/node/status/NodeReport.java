@@ -108,7 +108,11 @@ public record NodeReport(
                     epoch,
                     recovery,
                     new FileSystemStatus(
-                            fileSystem.chunkservers(), fileSystem.mounts(), fileSystem.chunks(), metaloggers));
+                            fileSystem.chunkservers(),
+                            fileSystem.mounts(),
+                            fileSystem.chunks(),
+                            metaloggers,
+                            fileSystem.storageHosts()));
         }
     }
 }

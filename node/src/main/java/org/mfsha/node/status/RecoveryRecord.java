@@ -17,12 +17,13 @@ public record RecoveryRecord(
         Optional<Long> registrationMillis,
         long copiesRegistered,
         long copiesExpected,
-        Optional<Long> proxiedClientsTotal,
+        long proxiedClientsTotal,
         long delayedRequestsTotal,
         int resolvedCreates,
         Optional<String> proxyFailure,
         Optional<AppendOutcome> appends,
-        Optional<ResendOutcome> resends) {
+        Optional<ResendOutcome> resends,
+        Optional<Long> longestDelayMillis) {
     /** Creates the record from the last known status of a recovery. */
     public static RecoveryRecord of(RecoveryStatus last) {
         return new RecoveryRecord(
@@ -31,11 +32,12 @@ public record RecoveryRecord(
                 last.registrationMillis(),
                 last.copiesRegistered(),
                 last.copiesExpected(),
-                Optional.of(last.proxiedClientsTotal()),
+                last.proxiedClientsTotal(),
                 last.delayedRequestsTotal(),
                 last.resolvedCreates(),
                 last.proxyFailure(),
                 last.appends(),
-                last.resends());
+                last.resends(),
+                last.longestDelayMillis());
     }
 }

@@ -22,6 +22,8 @@ import java.util.Optional;
  * @param waitingFor an event without which the recovery cannot end; completes the phrase "waiting for ..."
  * @param paced whether chunk registration is being slowed down so that clients are served first
  * @param resends the possibly resent requests that failed or were not covered; empty if there are none
+ * @param longestDelayMillis the longest time for which the proxy has delayed or retried a request; empty if the leader
+ *     runs release 0.7.0
  */
 public record RecoveryStatus(
         boolean active,
@@ -42,7 +44,8 @@ public record RecoveryStatus(
         Optional<AppendOutcome> appends,
         Optional<String> waitingFor,
         boolean paced,
-        Optional<ResendOutcome> resends) {
+        Optional<ResendOutcome> resends,
+        Optional<Long> longestDelayMillis) {
     /** The phases of a recovery, in order. */
     public enum Phase {
         /** Chunkservers are reconnecting and registering their chunks. */

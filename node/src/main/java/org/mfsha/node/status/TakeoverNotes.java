@@ -14,9 +14,21 @@ import org.mfsha.core.history.EpochRecord.Reason;
  * @param mayHaveLoss whether acknowledged changes or data were lost, or may have been
  * @param warnings one line for each risk
  * @param gap explains the epochs between the previous takeover and this one; empty if there are none
+ * @param pauseMillis an estimate of the longest pause of an application: the phases of the takeover, and the longest
+ *     delay in the recovery. It omits the time until a hang was detected. Empty until the recovery has ended, and if
+ *     the start of the outage is unknown
  */
 public record TakeoverNotes(
-        long epoch, String verdict, boolean mayHaveLoss, List<String> warnings, Optional<String> gap) {
+        long epoch,
+        String verdict,
+        boolean mayHaveLoss,
+        List<String> warnings,
+        Optional<String> gap,
+        Optional<Long> pauseMillis) {
+    /** The reasons for which the leader resigns, so that the first phase starts with the outage. */
+    private static final List<String> IMMEDIATE_REASONS =
+            List.of(RecordJson.label(Reason.SWITCHOVER), RecordJson.label(Reason.MASTER_LOST));
+
     /** Returns the notes for each of a node's takeovers, which must be ordered by epoch. */
     public static List<TakeoverNotes> of(List<TakeoverRecord> history) {
         return IntStream.range(0, history.size())
@@ -36,7 +48,21 @@ public record TakeoverNotes(
                 || takeover.warning().isPresent()
                 || takeover.reverted().filter(RevertedChunks::mayLackWrites).isPresent()
                 || mayLackAppends(takeover);
-        return new TakeoverNotes(takeover.epoch(), verdictOf(takeover), mayHaveLoss, warningsOf(takeover), gap);
+        return new TakeoverNotes(
+                takeover.epoch(), verdictOf(takeover), mayHaveLoss, warningsOf(takeover), gap, pauseOf(takeover));
+    }
+
+    private static Optional<Long> pauseOf(TakeoverRecord takeover) {
+        List<TakeoverRecord.Phase> phases = takeover.phases();
+        boolean isOutageKnown = IMMEDIATE_REASONS.contains(takeover.reason())
+                || phases.stream().anyMatch(phase -> phase.name().equals("detection"));
+        long outageMillis =
+                phases.stream().mapToLong(TakeoverRecord.Phase::micros).sum() / 1_000;
+        return isOutageKnown
+                ? takeover.recovery()
+                        .flatMap(RecoveryRecord::longestDelayMillis)
+                        .map(delay -> outageMillis + delay)
+                : Optional.empty();
     }
 
     private static boolean mayLackAppends(TakeoverRecord takeover) {

@@ -126,6 +126,7 @@ public final class StatusExamples {
                 Optional.empty(),
                 Optional.of("chunkservers to register their chunks"),
                 true,
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -161,6 +162,7 @@ public final class StatusExamples {
                 appends,
                 Optional.empty(),
                 false,
-                resends);
+                resends,
+                Optional.of(800L));
     }
 }

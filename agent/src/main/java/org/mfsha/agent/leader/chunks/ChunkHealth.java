@@ -22,6 +22,7 @@ import org.mfsha.node.status.ChunkCounts;
 import org.mfsha.node.status.PeerCounts;
 import org.mfsha.node.status.Problem;
 import org.mfsha.node.status.ProblemId;
+import org.mfsha.node.status.StorageHost;
 import org.mfsha.node.status.UnavailablePeer;
 import org.mfsha.node.status.UnavailablePeer.State;
 
@@ -34,7 +35,7 @@ final class ChunkHealth {
     private static final long GRACE_NANOS = Duration.ofSeconds(15).toNanos();
 
     /** The description of one sample. Causes precede their consequences in the problems. */
-    record Report(PeerCounts chunkservers, ChunkCounts chunks, List<Problem> problems) {}
+    record Report(PeerCounts chunkservers, List<StorageHost> hosts, ChunkCounts chunks, List<Problem> problems) {}
 
     private record Absence(long sinceNanos, Instant since) {}
 
@@ -104,7 +105,7 @@ final class ChunkHealth {
         long byDesign = chunks.singleCopyChunks() + chunks.endangeredChunks() - endangered;
         var counts = new ChunkCounts(
                 chunks.totalChunks(), chunks.missingChunks(), endangered, byDesign, Optional.of(judgement.hostLoss()));
-        return new Report(servers, counts, List.copyOf(problems));
+        return new Report(servers, StorageHosts.of(sample.list(), hostName), counts, List.copyOf(problems));
     }
 
     private static Problem disconnected(PeerCounts servers, List<String> hosts) {

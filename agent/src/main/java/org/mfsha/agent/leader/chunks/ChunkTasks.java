@@ -178,7 +178,11 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
     public FileSystemStatus fileSystem(Optional<PeerCounts> mounts) {
         Optional<ChunkHealth.Report> report = monitor.report();
         return new FileSystemStatus(
-                report.map(ChunkHealth.Report::chunkservers), mounts, report.map(ChunkHealth.Report::chunks));
+                report.map(ChunkHealth.Report::chunkservers),
+                mounts,
+                report.map(ChunkHealth.Report::chunks),
+                Optional.empty(),
+                report.map(ChunkHealth.Report::hosts));
     }
 
     /** Disconnects the placeholders. Call this only when mfsmaster has stopped. */

@@ -19,6 +19,7 @@ final class TestChunkservers {
                 connected ? Disks.REGULAR : Disks.NONE,
                 1 << (host - 1),
                 false,
+                0,
                 0);
     }
 }

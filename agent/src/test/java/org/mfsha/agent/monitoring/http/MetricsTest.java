@@ -127,7 +127,7 @@ final class MetricsTest {
         var stalled =
                 new MetaloggerStatus("10.0.0.7", MetaloggerStatus.State.STALLED, new Position(2, 90), Instant.EPOCH);
         var fileSystem = new FileSystemStatus(
-                Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(List.of(stalled)));
+                Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(List.of(stalled)), Optional.empty());
 
         assertThat(Metrics.format(Snapshots.withStatus(
                         StatusExamples.describing(Snapshots.seenBy("w1").status(), fileSystem))))

@@ -284,6 +284,7 @@ final class AppendReservationTest {
 
         appender.assertMasterReceived(reserve(1, FILE));
         assertThat(scenario.policy.delayedTotal()).isOne();
+        assertThat(scenario.policy.longestDelay().toMillis()).isBetween(80_000L, 81_000L);
     }
 
     @Test

@@ -57,8 +57,8 @@ final class RegistrationTest {
     private boolean isSpaceKnown(long millis, long totalBytes, long... sizes) {
         var version = new MooseVersion(4, 59, 2);
         var list = LongStream.of(sizes)
-                .mapToObj(
-                        size -> new Chunkserver("10.0.0.1", 9422, version, true, false, Disks.REGULAR, 0, false, size))
+                .mapToObj(size ->
+                        new Chunkserver("10.0.0.1", 9422, version, true, false, Disks.REGULAR, 0, false, size, 0))
                 .toList();
         registration.observeSpace(new ChunkserverList(list), totalBytes);
         return registration.progress(nanos(millis)).spaceKnown();
