@@ -12,7 +12,8 @@ COMPRESSION ?= xz
 DEB       := build/packages/$(COMPRESSION)
 MODULES   := core moosefs linux node agent cli lab
 SOURCES   := $(shell find $(MODULES) -path '*/src/main/*' -type f 2>/dev/null) \
-             pom.xml $(MODULES:%=%/pom.xml) packaging/mfsha.cfg.dist
+             pom.xml $(MODULES:%=%/pom.xml) packaging/mfsha.cfg.dist \
+             $(wildcard *.md native/README.md) $(shell find docs -name '*.md' -o -name '*.png' -o -name '*.svg' 2>/dev/null)
 # Evaluated when a recipe runs, because the setup target may have installed the JDK in the same invocation.
 JAVA_ENV   = export JAVA_HOME="$$(scripts/find-jdk)";
 

@@ -35,6 +35,7 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <picocli.version>4.7.7</picocli.version>
     <jackson.version>3.3.1</jackson.version>
+    <commonmark.version>0.33.0</commonmark.version>
     <netty.version>4.2.22.Final</netty.version>
     <zstd-jni.version>1.6.0-3</zstd-jni.version>
     <junit.version>6.1.3</junit.version>
@@ -103,6 +104,16 @@
         <groupId>tools.jackson.dataformat</groupId>
         <artifactId>jackson-dataformat-cbor</artifactId>
         <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.commonmark</groupId>
+        <artifactId>commonmark-ext-gfm-tables</artifactId>
+        <version>${commonmark.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.commonmark</groupId>
+        <artifactId>commonmark-ext-heading-anchor</artifactId>
+        <version>${commonmark.version}</version>
       </dependency>
       <dependency>
         <groupId>io.netty</groupId>

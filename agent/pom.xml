@@ -14,6 +14,26 @@
   <name>mfsha-agent</name>
   <description>The daemon</description>
 
+  <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- The manual to which the status page links. -->
+      <resource>
+        <directory>..</directory>
+        <includes>
+          <include>*.md</include>
+          <include>native/README.md</include>
+          <include>docs/**/*.md</include>
+          <include>docs/**/*.png</include>
+          <include>docs/**/*.svg</include>
+        </includes>
+        <targetPath>org/mfsha/agent/monitoring/http/manual</targetPath>
+      </resource>
+    </resources>
+  </build>
+
   <properties>
     <mfsha.coverage.lines>0.71</mfsha.coverage.lines>
     <mfsha.coverage.branches>0.64</mfsha.coverage.branches>
@@ -39,6 +59,14 @@
     <dependency>
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.commonmark</groupId>
+      <artifactId>commonmark-ext-gfm-tables</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.commonmark</groupId>
+      <artifactId>commonmark-ext-heading-anchor</artifactId>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>

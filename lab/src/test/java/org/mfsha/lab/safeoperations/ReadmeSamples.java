@@ -30,11 +30,10 @@ final class ReadmeSamples {
     private static final int OPERATIONS_BEFORE_FAULT = 100;
     private static final int PAGE_WIDTH_PIXELS = 1100;
 
-    /** Is true if the page shows no warning, knows all counts, and has enough data to fill its charts. */
+    /** Is true if the page shows no warning, and knows all counts. */
     private static final String PAGE_IS_COMPLETE = """
             return latest !== null && document.documentElement.className === "" && !latest.status.recovery?.active
-              && Boolean(latest.status.fileSystem?.mounts && latest.status.fileSystem.chunks)
-              && points.at(-1).at - points[0].at >= MIN_CHART_SPAN""";
+              && Boolean(latest.status.fileSystem?.mounts && latest.status.fileSystem.chunks)""";
 
     private ReadmeSamples() {}
 

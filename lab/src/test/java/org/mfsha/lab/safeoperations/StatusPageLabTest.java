@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -25,6 +27,7 @@ import org.mfsha.lab.system.Commands;
 @Tag("long")
 class StatusPageLabTest extends SharedClusterTests {
     private static final Path SCREENSHOTS = Path.of(System.getProperty("mfsha.root", ""), "build", "page");
+    private static final int PHONE_PIXELS = 390;
 
     @AutoClose
     private ClientWorkload workload;
@@ -72,6 +75,64 @@ class StatusPageLabTest extends SharedClusterTests {
         assertThat(browser.consoleMessages()).isEmpty();
     }
 
+    private void assertFitsOnAPhone(String screenshot) throws Exception {
+        browser.saveScreenshot(SCREENSHOTS.resolve(screenshot), PHONE_PIXELS, true, "light");
+        assertThat(((Number) browser.run("return document.documentElement.scrollWidth")).intValue())
+                .isEqualTo(PHONE_PIXELS);
+    }
+
+    /** The page's figure is an estimate. It also covers the appends, whose stalls the workload does not measure. */
+    private void assertPauseCoversTheStall(long faultNanos) throws Exception {
+        Pattern pause = Pattern.compile("Applications paused for about ([0-9.]+) s");
+        double shown = Await.value(
+                "the end of the recovery",
+                Duration.ofMinutes(3),
+                () -> pause.matcher(browser.text("#events li"))
+                        .results()
+                        .findFirst()
+                        .map(match -> Double.parseDouble(match.group(1))));
+        double measured = workload.longestStallSince(faultNanos).toMillis() / 1e3;
+        assertThat(shown).isBetween(measured / 3, (System.nanoTime() - faultNanos) / 1e9);
+    }
+
+    @Test
+    void linkOfAProblemOpensItsSectionOfTheManual() throws Exception {
+        open(cluster.lab().host(leader).address());
+        cluster.lab().powerOff(standby);
+        awaitText("#problems", "no-hot-standby");
+        String section = browser.text("#problems a");
+
+        browser.run("document.querySelector('#problems a').click()");
+
+        assertThat(section).isNotEmpty();
+        awaitText("article :target", section);
+        assertThat(browser.consoleMessages()).isEmpty();
+        browser.saveScreenshot(SCREENSHOTS.resolve("manual.png"), 1200, false, "light");
+        assertFitsOnAPhone("manual-phone.png");
+    }
+
+    @Test
+    void showsMarkupInNamesAsTextAndAnOverdueBackupAsAWarning() throws Exception {
+        open(cluster.lab().host(leader).address());
+        awaitText("#storage", " used");
+        String name = "<img src=x>`rm`/usr/share/doc/mfsha/docs/a.md";
+
+        Object shown = browser.run("""
+                const name = "%s", { status } = latest, since = new Date(Date.now() - 3 * 86400000).toISOString();
+                status.fileSystem.mounts = { connected: 1, absent: 1, refused: 0,
+                  unavailable: [{ host: "web1", instance: name, state: "absent", since }] };
+                status.fileSystem.storageHosts[0].host = name;
+                status.lastBackup = { node: "m2", at: since };
+                status.problems.push({ id: "backup-overdue" });
+                render();
+                const parts = ["#file-system", "#storage", "#events"].map($);
+                const isText = part => part.innerText.includes(name) && !part.querySelector("img, a[href*='a.md']");
+                const backup = $("#file-system > :last-child .unusual").innerText;
+                return [...parts.map(isText), backup]""".formatted(name));
+
+        assertThat(shown).isEqualTo(List.of(true, true, true, "3 days ago"));
+    }
+
     @Test
     void promisesNoTakeoverWithoutASpareVote() throws Exception {
         open(cluster.lab().host(leader).address());
@@ -79,31 +140,34 @@ class StatusPageLabTest extends SharedClusterTests {
 
         cluster.lab().powerOff("w1");
 
-        awaitText("#risk", "w1 is unreachable");
+        awaitText("h1", "w1 is unreachable");
         assertThat(browser.text("#subline")).contains("no spare vote").doesNotContain("takes over");
     }
 
     @Test
     void pageLoadedFromFailedLeaderKeepsUpdatingAndShowsNewLeader() throws Exception {
         open(cluster.lab().host(leader).address());
-        awaitText("h1", leader + " is the leader.");
+        awaitText("#leader", leader + " is the leader.");
         awaitText("#candidates", "hot standby");
         awaitText("#witnesses", "witness");
         awaitText("#file-system", "connected");
         awaitText(".address", Cluster.VIRTUAL_IP);
 
+        long fault = System.nanoTime();
         cluster.lab().powerOff(leader);
 
-        awaitText("h1", standby + " is the leader.");
+        awaitText("#leader", standby + " is the leader.");
         awaitText("#notice", "is not responding");
         awaitText("#problems", "no-hot-standby");
-        awaitText("#risk", leader + " is unreachable");
+        awaitText("h1", leader + " is unreachable");
         assertThat(browser.run("return document.title").toString()).contains(leader + " is unreachable");
-        assertThat(colorOf("#risk")).isEqualTo(colorOf("#problems b.critical")).isNotEqualTo(colorOf("h1"));
-        awaitText("#takeovers", standby + ": " + leader + " became unreachable");
+        assertThat(colorOf("h1")).isEqualTo(colorOf("#problems b.critical")).isNotEqualTo(colorOf("#leader"));
+        awaitText("#events", standby + " became the leader: " + leader + " became unreachable");
+        assertPauseCoversTheStall(fault);
         assertThat(cluster.lab().takeoverSince(epoch).orElseThrow().phaseMicros())
                 .containsKey("detection");
         browser.saveScreenshot(SCREENSHOTS.resolve("trouble.png"), 1200, false, "light");
+        assertFitsOnAPhone("trouble-phone.png");
 
         cluster.restoreSteadyState();
         Await.until(
@@ -147,18 +211,19 @@ class StatusPageLabTest extends SharedClusterTests {
 
         cluster.lab().switchover(Optional.of(standby));
 
-        awaitText("h1", standby + " is the leader.");
+        awaitText("#leader", standby + " is the leader.");
         awaitText("#source", standby);
         awaitText("#candidates", "hot standby");
         awaitText("#candidates", cluster.lab().host(standby).address());
         awaitText("#candidates", "MooseFS");
-        Await.until(
-                "a title without a warning",
-                Cluster.TIMEOUT,
-                () -> browser.run("return document.title").toString().startsWith(standby));
+        awaitText("h1", "The site is healthy.");
+        assertThat(browser.run("return document.title")).isEqualTo("The site is healthy · mfsha");
+        awaitText("#candidates", "has every acknowledged change");
+        awaitText("#file-system", " free");
+        awaitText("#storage", " used");
         browser.saveScreenshot(SCREENSHOTS.resolve("light.png"), 1200, false, "light");
         browser.saveScreenshot(SCREENSHOTS.resolve("dark.png"), 1200, false, "dark");
-        browser.saveScreenshot(SCREENSHOTS.resolve("phone.png"), 390, true, "light");
+        assertFitsOnAPhone("phone.png");
         assertNoReloadAndNoConsoleErrors();
     }
 
@@ -166,7 +231,7 @@ class StatusPageLabTest extends SharedClusterTests {
     @Test
     void marksAPossibleLossAndShowsTheRecoveryBarOnlyForTheRegistration() throws Exception {
         open(cluster.lab().host(leader).address());
-        awaitText("#takeovers", leader);
+        awaitText("#events", leader);
 
         assertThat(browser.run("""
                 return ["registration", "clients"].map(phase => {
@@ -176,8 +241,8 @@ class StatusPageLabTest extends SharedClusterTests {
         assertThat(browser.run("""
                 return [true, false].map(mayHaveLoss => {
                   latest.takeoverNotes.forEach(notes => notes.mayHaveLoss = mayHaveLoss);
-                  renderTakeovers();
-                  return document.querySelector("#takeovers").innerText.includes("Changes may be lost");
+                  renderEvents();
+                  return document.querySelector("#events").innerText.includes("Changes may be lost");
                 })""")).isEqualTo(List.of(true, false));
     }
 }

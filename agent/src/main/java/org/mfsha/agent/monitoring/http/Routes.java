@@ -10,10 +10,14 @@ import org.mfsha.node.workers.Failures;
 /** Routes HTTP requests to the health checks, the status page, the JSON endpoints and the metrics. Not thread-safe. */
 final class Routes {
     private static final Set<String> ALLOWED_METHODS = Set.of("GET", "HEAD", "OPTIONS");
+    private static final Response NOT_FOUND = Response.text(
+            Response.NOT_FOUND,
+            "not found; available paths: / /status /history /metrics /leader /standby /readyz /healthz /redundant");
 
     private final Overview overview;
     private final AllowedOrigins allowedOrigins;
     private final Response page;
+    private final Manual manual = new Manual();
 
     /** The history can have megabytes and rarely changes, so all requests share one response. */
     private List<TakeoverRecord> takeovers = List.of();
@@ -23,7 +27,7 @@ final class Routes {
     Routes(Overview overview, AllowedOrigins allowedOrigins) {
         this.overview = overview;
         this.allowedOrigins = allowedOrigins;
-        this.page = StatusPage.load(overview.agents().values()).toResponse();
+        this.page = Pages.statusPage(overview.agents().values());
     }
 
     /**
@@ -98,18 +102,11 @@ final class Routes {
             case "/" -> page;
             case "/status" -> withSnapshot(current, snapshot -> Response.json(snapshot.status()));
             case "/history" -> withSnapshot(current, this::history);
-            case "/overview" -> {
-                long after = request.numberParameter("after").orElse(0L);
-                yield withSnapshot(current, snapshot -> Response.json(overview.toMap(snapshot, after)));
-            }
+            case "/overview" -> withSnapshot(current, snapshot -> Response.json(overview.toMap(snapshot)));
             case "/metrics" ->
                 withSnapshot(
                         current, snapshot -> new Response(Response.OK, Metrics.CONTENT_TYPE, Metrics.format(snapshot)));
-            default ->
-                Response.text(
-                        Response.NOT_FOUND,
-                        "not found; available paths: / /status /history /metrics /leader /standby /readyz /healthz"
-                                + " /redundant");
+            default -> manual.find(request.path()).orElse(NOT_FOUND);
         };
     }
 

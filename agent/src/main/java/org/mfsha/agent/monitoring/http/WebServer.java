@@ -3,8 +3,6 @@ package org.mfsha.agent.monitoring.http;
 import io.netty.channel.ManualIoEventLoop;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -36,10 +34,8 @@ import org.mfsha.node.workers.Workers;
  * connections without blocking, so no client and no new address needs a further thread. Thread-safe.
  */
 public final class WebServer implements AutoCloseable {
-    private static final Logger LOG = System.getLogger(WebServer.class.getName());
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    private static final int HISTORY_INTERVAL_SECONDS = 2;
     /** Browsers omit this port from a page's origin. */
     private static final int DEFAULT_HTTP_PORT = 80;
 
@@ -56,8 +52,6 @@ public final class WebServer implements AutoCloseable {
 
     private final ListenAddresses listen;
     private final int port;
-    private final Supplier<Snapshot> source;
-    private final StatusHistory statusHistory = new StatusHistory();
     private final SnapshotCache snapshots;
     private final ScheduledExecutorService collector = Workers.scheduler("http-collector");
     private final AtomicBoolean addressesChanged = new AtomicBoolean();
@@ -79,7 +73,6 @@ public final class WebServer implements AutoCloseable {
     public WebServer(Config config, Supplier<Snapshot> source) {
         this.listen = config.value(Key.HTTP_LISTEN);
         this.port = config.value(Key.HTTP_PORT).intValue();
-        this.source = source;
         this.snapshots = new SnapshotCache(source, collector, System::nanoTime, SNAPSHOT_TIMEOUT);
         this.routes = routes(config);
         this.cluster = config.cluster();
@@ -115,8 +108,7 @@ public final class WebServer implements AutoCloseable {
                 .map(this::origin)
                 .collect(Collectors.toCollection(HashSet::new));
         config.virtualIps().forEach(virtualIp -> origins.add(origin(virtualIp.address())));
-        return new Routes(
-                new Overview(statusHistory, config.value(Key.LEASE_MILLIS), agents), new AllowedOrigins(origins));
+        return new Routes(new Overview(agents), new AllowedOrigins(origins));
     }
 
     /**
@@ -134,8 +126,6 @@ public final class WebServer implements AutoCloseable {
     /** Starts the server unless HTTP is disabled. If the port is in use, binding is retried every second. */
     public void start() {
         if (port != 0) {
-            var _ = collector.scheduleWithFixedDelay(
-                    this::recordHistory, 0, HISTORY_INTERVAL_SECONDS, TimeUnit.SECONDS);
             Workers.startOptional("http", Workers.Priority.NORMAL, this::serve);
         }
     }
@@ -148,15 +138,6 @@ public final class WebServer implements AutoCloseable {
     /** Returns whether the server listens at any address. */
     boolean isListening() {
         return listening;
-    }
-
-    private void recordHistory() {
-        try {
-            statusHistory.add(source.get());
-        } catch (RuntimeException e) {
-            // The exception is not rethrown, because that would cancel the periodic task.
-            LOG.log(Level.ERROR, "could not collect the cluster status for the status page charts", e);
-        }
     }
 
     /** Runs the event loop until the server is closed. */

@@ -1,7 +1,7 @@
 /**
  * The agent's read-only HTTP interface, which reports the leader, the standbys that can take over, and current
  * problems. It provides a status page for operators, JSON for programs, health checks for load balancers, and
- * Prometheus metrics.
+ * Prometheus metrics. It also serves the manual to which the page links.
  *
  * <p>Every response is computed from one {@link org.mfsha.agent.monitoring.http.Snapshot} by classes without side
  * effects: {@link org.mfsha.agent.monitoring.http.Health}, {@link org.mfsha.agent.monitoring.http.Metrics} and

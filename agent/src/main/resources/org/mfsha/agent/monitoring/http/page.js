@@ -4,15 +4,12 @@
 const POLL_INTERVAL = 1000;   // All durations are in milliseconds.
 const FALLBACK_DELAY = 400;   // Delay before a request is also sent to the next agent.
 const REQUEST_TIMEOUT = 3000; // Applies to all agents together.
-const MIN_CHART_SPAN = 60 * 1000;
-const MAX_CHART_SPAN = 10 * 60 * 1000;
-const CHART_BUCKETS = 120;
 
 let agents = {};   // Base URL of each agent, by node name.
-let points = [];   // Chart data of the last ten minutes, one point every two seconds.
-let takeovers = [];
+let source = "";   // Base URL of the agent that responded last, or "" if it served this page.
 let latest = null; // The latest /overview response.
 let lastResponseAt = 0;
+let pageVersion;
 
 /** Requests a path from the agent that served this page, then from each other agent. Returns the first response. */
 async function fetchFromAnyAgent(path) {
@@ -34,14 +31,15 @@ async function fetchFromAnyAgent(path) {
   }
 }
 
-/** Fetches the current state. Returns the base URL of the agent that responded, or "" if it served this page. */
 async function refresh() {
-  const after = points.length ? points.at(-1).at : 0;
-  const { baseUrl, content } = await fetchFromAnyAgent("overview?after=" + after);
+  const { baseUrl, content } = await fetchFromAnyAgent("overview");
+  if (baseUrl === "") {
+    pageVersion ??= content.version;
+    if (content.version !== pageVersion) location.reload(); // The format of the overview may have changed.
+  }
   lastResponseAt = Date.now();
+  source = baseUrl;
   agents = content.agents;
-  addPoints(content.points);
-  const previousTakeover = latest && latest.status.lastTakeover;
   latest = content;
   // Shortly after a takeover, the last status received from the failed leader still has the role "leader".
   for (const node of content.status.nodes) {
@@ -49,25 +47,14 @@ async function refresh() {
       Object.assign(node, { role: "unreachable", reachable: false, hot: false });
     }
   }
-  if (JSON.stringify(previousTakeover) !== JSON.stringify(content.status.lastTakeover) || !takeovers.length) {
-    takeovers = await (await fetch((baseUrl && baseUrl + "/") + "history", { cache: "no-store" })).json();
-  }
-  return baseUrl;
 }
 
 async function poll() {
   try {
-    const baseUrl = await refresh().catch(() => null);
-    if (baseUrl === null) renderDisconnected(); else render(baseUrl);
+    await refresh().then(render, renderDisconnected);
   } finally {
     setTimeout(poll, POLL_INTERVAL);
   }
-}
-
-function addPoints(added) {
-  if (!added.length) return;
-  const cutoff = added.at(-1).at - MAX_CHART_SPAN;
-  points = points.filter(point => point.at < added[0].at).concat(added).filter(point => point.at > cutoff);
 }
 
 // ---------------------------------------------------------------- Text formatting
@@ -76,12 +63,20 @@ const timeFormat = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "
 const dateFormat = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit" });
 const formatTime = date => (date.toDateString() === new Date().toDateString() ? timeFormat : dateFormat).format(date);
 const formatCount = (count, noun, plural = noun + "s") => numberFormat.format(count) + " " + (count === 1 ? noun : plural);
-const formatDuration = millis => millis < 10000 ? numberFormat.format(Math.round(millis)) + " ms" : formatRounded(millis);
+const formatDuration = millis => millis < 10000 ? (Math.max(100, millis) / 1000).toFixed(1) + " s" : formatRounded(millis);
 const joinWithOr = names => names.length < 2 ? names.join("") : names.slice(0, -1).join(", ") + " or " + names.at(-1);
 
 function formatRounded(millis) {
   if (millis < 120000) return Math.round(millis / 1000) + " s";
-  return millis < 7200000 ? Math.round(millis / 60000) + " min" : Math.round(millis / 3600000) + " h";
+  if (millis < 7200000) return Math.round(millis / 60000) + " min";
+  return millis < 172800000 ? Math.round(millis / 3600000) + " h" : Math.round(millis / 86400000) + " days";
+}
+
+function formatBytes(bytes) {
+  const units = ["MiB", "GiB", "TiB", "PiB", "EiB"];
+  let value = bytes / 2 ** 20, unit = 0;
+  for (; value >= 1000; unit++) value /= 1024;
+  return value.toFixed(unit && value < 100 ? 1 : 0) + " " + units[unit];
 }
 
 /** Capitalizes a message, unless it starts with the name of a host or a program, and adds a full stop. */
@@ -104,6 +99,7 @@ const TAKEOVER_REASONS = {
   "lease-lost": previous => previous + " became unreachable",
   "master-lost": previous => "mfsmaster on " + previous + " exited or hung",
   "cold-start": () => "start after a power failure or crash",
+  "planned-stop": () => "start after a planned stop",
   "switchover": () => "requested switchover",
   "rollback": () => "rollback to an earlier version",
   "forced": () => "forced failover with lost changes"
@@ -120,7 +116,9 @@ function nodeDetail(node, status) {
     return "degraded: " + node.degradations.map(degradation => degradation.id.replaceAll("-", " ")).join(", ");
   }
   if (node.kind === "witness" || node.lagEntries === undefined) return "";
-  return node.lagEntries ? formatCount(node.lagEntries, "entry", "entries") + " behind" : "up to date";
+  // A synchronous standby has received the entries that it has yet to replay.
+  if (status.synchronous?.standbys.includes(node.name)) return "has every acknowledged change";
+  return node.lagEntries ? formatCount(node.lagEntries, "change") + " behind" : "up to date";
 }
 
 /** Returns the node on whose host an mfsmaster that mfsha has not adopted yet serves the clients, if there is one. */
@@ -140,14 +138,14 @@ function clusterSummary(status) {
   }
   const last = status.lastTakeover;
   const since = last && last.leader === status.leader && last.listeningAt
-    ? "Serving as the MooseFS master since " + formatTime(new Date(last.listeningAt)) + ". " : "";
+    ? "It has served since " + formatTime(new Date(last.listeningAt)) + ". " : "";
   if (status.pause) return since + "Failover is paused until " + formatTime(new Date(status.pause.until)) + ".";
   if (!status.redundancy) return since; // The agent is older than this page.
   if (!status.redundancy.canLoseHost) return since + toSentence(status.redundancy.reason);
   const hot = status.nodes.filter(node => node.hot && node.name !== status.leader).map(node => node.name);
   const guarantee = status.synchronous?.standbys.length
-    ? ", with all changes acknowledged since " + formatTime(new Date(status.synchronous.since)) : "";
-  return since + "If the leader fails, " + joinWithOr(hot) + " takes over automatically" + guarantee + "."
+    ? ", with every acknowledged change" : "";
+  return since + "If it fails, " + joinWithOr(hot) + " takes over automatically" + guarantee + "."
     + unprotectedChunks(status.fileSystem?.chunks);
 }
 
@@ -165,10 +163,9 @@ function element(name, properties, ...children) {
   return created;
 }
 
-function svgElement(name, attributes, text) {
+function svgElement(name, attributes) {
   const created = document.createElementNS("http://www.w3.org/2000/svg", name);
   for (const [key, value] of Object.entries(attributes)) created.setAttribute(key, value);
-  if (text !== undefined) created.textContent = text;
   return created;
 }
 
@@ -185,36 +182,45 @@ function updateChildren(container, data, build) {
   container.replaceChildren(...build(data));
 }
 
-/** Splits a text into DOM nodes, rendering the commands between backticks as code. */
-const withCommands = text => text.split("`").map((part, index) => index % 2 ? element("code", {}, part) : part);
+/** Matches a reference to the installed manual, and captures the page and the section. */
+const MANUAL_REFERENCE = /\/usr\/share\/doc\/mfsha\/(docs\/[\w/-]+\.md)(?: \(section "([^"]*)"\))?/;
+
+/** Links to the responding agent's copy of a page. The anchors are formed as on GitHub. */
+function manualLink(page, section) {
+  const anchor = section ? "#" + section.toLowerCase().replaceAll(" ", "-").replace(/[^\w-]/g, "") : "";
+  return element("a", { href: (source && source + "/") + page + anchor }, section || page.replace(/.*\/|\.md/g, ""));
+}
+
+/** Splits a text into DOM nodes, with code for the commands between backticks, and links for pages of the manual. */
+const withCommands = text => text.split("`").flatMap((part, index) => index % 2 ? [element("code", {}, part)]
+  : part.split(MANUAL_REFERENCE).flatMap((piece, i, all) => i % 3 === 0 ? [piece] : i % 3 === 1 ? [manualLink(piece, all[i + 1])] : []));
 
 // ---------------------------------------------------------------- Status
-function render(baseUrl) {
+function render() {
   const { status } = latest;
   const hasLeader = status.leader !== undefined;
   const risk = hasLeader ? redundancyWarning(status) : "";
   const outage = hasLostLeader(status);
-  const headline = hasLeader ? status.leader + " is the leader" : outage ? "No leader" : "No leader yet";
+  const headline = hasLeader ? risk || "The site is healthy" : outage ? "No leader" : "No leader yet";
   document.body.classList.remove("stale");
   const critical = status.problems.some(problem => problem.severity === "critical");
-  renderHealth(outage || critical ? "alarm" : risk || !hasLeader ? "warning" : "", (risk && risk + " · ") + headline);
+  renderHealth(outage || critical ? "alarm" : risk || !hasLeader ? "warning" : "", headline);
   setText($("#headline"), headline + ".");
-  $("#headline").classList.toggle("outage", outage);
-  $("#risk").hidden = !risk;
-  setText($("#risk"), risk + ".");
-  setText($("#subline"), clusterSummary(status));
+  $("#leader").hidden = !hasLeader;
+  setText($("#leader"), hasLeader ? status.leader + " is the leader." : "");
+  updateChildren($("#subline"), [clusterSummary(status), source], ([text]) => withCommands(text));
   setText($("#source"), "reported by " + status.node + " · version " + latest.version);
-  renderNotice(baseUrl === "" ? "" : "The agent that served this page is not responding. Until it responds again, "
+  renderNotice(source === "" ? "" : "The agent that served this page is not responding. Until it responds again, "
     + "the page shows the status reported by " + status.node + ".");
   renderRecovery(status.recovery);
   renderProblems(latest.problemGroups);
-  renderCluster(status);
   renderFileSystem(status);
-  renderCharts(latest);
-  renderTakeovers();
+  renderCluster(status);
+  renderStorage(status.fileSystem?.storageHosts ?? []);
+  renderEvents();
 }
 
-/** Names the most serious reason why the cluster may not survive another failure, or returns "". */
+/** Names the most serious reason why the cluster is not healthy, or returns "". */
 function redundancyWarning(status) {
   const lost = status.nodes.filter(node => !node.reachable);
   if (status.problems.some(problem => problem.impact === "outage")) return "Clients are not served";
@@ -224,7 +230,7 @@ function redundancyWarning(status) {
   if (status.problems.some(problem => problem.id === "chunkservers-disconnected") && status.fileSystem?.chunkservers?.absent) {
     return formatCount(status.fileSystem.chunkservers.absent, "chunkserver is", "chunkservers are") + " absent";
   }
-  if (status.redundancy?.canLoseHost === false) return "Cannot lose a host";
+  if (!status.redundancy?.canLoseHost) return "Cannot lose a host";
   if (status.fileSystem?.chunks?.missing) return "Chunks are missing";
   return status.problems.length ? formatCount(status.problems.length, "problem") : "";
 }
@@ -241,6 +247,7 @@ function renderHealth(level, title) {
 function renderDisconnected() {
   renderHealth("alarm", "No agent responds");
   document.body.classList.add("stale");
+  setText($("#headline"), "No agent responds.");
   setText($("#source"), "no response");
   renderNotice((lastResponseAt
     ? "No agent is responding. The status shown is from " + timeFormat.format(new Date(lastResponseAt)) + "."
@@ -280,12 +287,6 @@ function renderRecovery(recovery) {
     : formatCount(recovery.proxiedClients, "proxied client") + " · " + formatCount(recovery.delayedRequests, "delayed request"));
 }
 
-function recoveryOutcome(recovery) {
-  return "Recovery " + (recovery.completed ? "completed in " : "was interrupted after ") + formatDuration(recovery.durationMillis)
-    + ": " + formatCopies(recovery) + " registered, " + formatCount(recovery.delayedRequestsTotal, "request") + " delayed"
-    + (recovery.proxiedClientsTotal === undefined ? "." : ", " + formatCount(recovery.proxiedClientsTotal, "client") + " proxied.");
-}
-
 function problemHeadline({ subject, summary }) {
   const named = !subject || subject === "cluster" || summary.split(/[ :,]/).includes(subject);
   return named ? summary : subject + ": " + summary;
@@ -293,13 +294,13 @@ function problemHeadline({ subject, summary }) {
 
 function renderProblems(groups) {
   $("#problems").hidden = !groups.length;
-  updateChildren($("#problems ul"), groups, all => all.map(({ cause, consequences }) => {
+  updateChildren($("#problems ul"), [groups, source], ([all]) => all.map(({ cause, consequences }) => {
     const critical = [cause, ...consequences].some(problem => problem.severity === "critical");
     const effects = consequences.map(problem => "as a result (" + problem.id + "): " + problemHeadline(problem));
     return element("li", {}, element("b", { className: critical ? "critical" : cause.severity }, cause.id),
       " ", ...withCommands(toSentence(problemHeadline(cause))),
       ...[cause.detail, ...effects, cause.remedy,
-        "see `" + cause.guide + "`" + (cause.guideSection ? ` (section "${cause.guideSection}")` : "")].filter(Boolean)
+        "see " + cause.guide + (cause.guideSection ? ` (section "${cause.guideSection}")` : "")].filter(Boolean)
         .map(text => element("p", {}, ...withCommands(toSentence(text)))));
   }));
 }
@@ -310,18 +311,46 @@ const MAX_NAMED_PEERS = 3;
 const paragraph = (className, ...children) => element("p", { className }, ...children);
 const unlessZero = (className, count, label) => count ? [paragraph(className, numberFormat.format(count) + " " + label)] : [];
 
+const sum = (list, key) => list.reduce((total, item) => total + item[key], 0);
+
 function renderFileSystem(status) {
-  const column = (title, value, describe) => element("div", {}, element("h2", {}, title),
-    ...(value ? describe(value) : [paragraph("count unusual", "unknown")]));
+  const { chunkservers, mounts, chunks, storageHosts } = status.fileSystem ?? {};
+  const tiles = [["Capacity", storageHosts, describeCapacity], ["Chunkservers", chunkservers, describePeers],
+    ["Mounts", mounts, describePeers], ["Chunks", chunks, describeChunks], ["Last backup", backupOf(status), describeBackup]];
   $("#file-system").hidden = status.leader === undefined;
-  updateChildren($("#file-system"), status.fileSystem ?? {}, ({ chunkservers, mounts, chunks }) => [
-    column("Chunkservers", chunkservers, describePeers), column("Mounts", mounts, describePeers), column("Chunks", chunks, describeChunks)]);
+  updateChildren($("#file-system"), tiles.map(([title]) => title), titles => titles.map(() => element("div", {})));
+  tiles.forEach(([title, value, describe], index) => updateChildren($("#file-system").children[index], [value, source],
+    () => [element("h2", {}, title), ...(value ? describe(value) : [paragraph("count unusual", "unknown")])]));
 }
+
+const backupOf = ({ lastBackup, problems }) => ({
+  node: lastBackup?.node,
+  age: lastBackup && formatRounded(Math.max(0, Date.now() - Date.parse(lastBackup.at))),
+  overdue: problems.some(problem => problem.id === "backup-overdue")
+});
+
+const describeBackup = ({ node, age, overdue }) => age
+  ? [paragraph(overdue ? "count unusual" : "count", age + " ago"), paragraph("note", "written on " + node)]
+  : [paragraph("count", "none known"), paragraph("note", manualLink("docs/guide/backup.md", "Back up the metadata"))];
+
+function spaceMeter(used, total) {
+  const meter = element("meter", { max: total || 1, low: 0.8 * total, high: 0.9 * total, optimum: 0, value: used });
+  meter.setAttribute("aria-label", "Used space");
+  return meter;
+}
+
+function describeCapacity(hosts) {
+  const [used, total] = [sum(hosts, "usedBytes"), sum(hosts, "totalBytes")];
+  return [paragraph("count", formatBytes(total - used) + " free"), spaceMeter(used, total),
+    paragraph("note", "of " + formatBytes(total) + " on disks")];
+}
+
+/** A client chooses its mount point, so the name is shortened, and has no characters that change the layout. */
+const peerName = peer => peer.host + ":" + peer.instance.slice(0, 80).replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, "?");
 
 function describePeers({ connected, absent, refused, unavailable }) {
   const named = unavailable.slice(0, MAX_NAMED_PEERS).map(peer => paragraph("note",
-    peer.host + ":" + peer.instance.slice(0, 80).replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, "?")
-      + ", " + peer.state.replace("-", " ") + " since " + formatTime(new Date(peer.since))));
+    peerName(peer) + ", " + peer.state.replace("-", " ") + " since " + formatTime(new Date(peer.since))));
   return [paragraph("count", numberFormat.format(connected) + " connected"), ...unlessZero("bad", refused, "refused"),
     ...unlessZero("unusual", absent, "absent"), ...named, ...unlessZero("note", absent + refused - named.length, "more")];
 }
@@ -331,6 +360,26 @@ function describeChunks({ total, missing, endangered, singleCopy }) {
     ...unlessZero("bad", endangered, "endangered"), ...unlessZero("note", singleCopy, "with one copy by design"),
     ...(missing ? [paragraph("note", ...withCommands("`mfscli -SMF` lists the files with missing chunks."))] : [])];
 }
+
+// ---------------------------------------------------------------- Hosts with chunkservers
+const MAX_STORAGE_HOSTS = 10;
+
+/** Lists the hosts with an unavailable chunkserver first, and then the fullest. */
+function renderStorage(hosts) {
+  const usage = host => host.totalBytes ? host.usedBytes / host.totalBytes : 0;
+  const shown = hosts.toSorted((a, b) => Math.sign(b.unavailable) - Math.sign(a.unavailable)
+    || Math.round(100 * usage(b)) - Math.round(100 * usage(a))).slice(0, MAX_STORAGE_HOSTS);
+  $("#storage").hidden = !hosts.length;
+  updateChildren($("#storage ul"), [shown, hosts.length - shown.length], ([, others]) => [...shown.map(storageRow),
+    ...(others ? [element("li", { className: "gap" }, formatCount(others, "further host"))] : [])]);
+}
+
+const storageRow = ({ host, chunkservers, unavailable, usedBytes, totalBytes }) => element("li", {},
+  element("em", {}, host),
+  unavailable ? element("span", { className: "unusual" }, unavailable + " of " + chunkservers + " unavailable")
+    : element("span", {}, formatCount(chunkservers, "chunkserver")),
+  ...(totalBytes ? [spaceMeter(usedBytes, totalBytes),
+    element("span", { className: "space" }, formatBytes(usedBytes) + " of " + formatBytes(totalBytes) + " used")] : []));
 
 // ---------------------------------------------------------------- Cluster diagram
 let virtualIpLink = null; // The latest line from the virtual IP to its holder: { holder, corners }.
@@ -431,164 +480,44 @@ function roundedPath(corners, radius) {
   return path + "L" + corners.at(-1).join(" ");
 }
 
-// ---------------------------------------------------------------- Charts
-let hoverTime = null; // The time under the pointer, or null if the pointer is outside the charts.
+// ---------------------------------------------------------------- Recent events
+const MAX_EVENTS = 10;
 
-function renderCharts({ status, leaseDurationMillis, current }) {
-  $("#charts").hidden = points.length < 2;
-  if (points.length < 2) return;
-  const selected = hoverTime === null ? current : nearestPoint(hoverTime);
-  const suffix = hoverTime === null ? "" : " at " + timeFormat.format(new Date(selected.at));
-
-  const maxLease = Math.max(leaseDurationMillis, 1);
-  const lease = downsample(point => point.lease && Math.min(point.lease, maxLease), Math.min);
-  drawChart($("#lease"), [lease], maxLease, formatDuration(maxLease));
-  setChartValue($("#lease"), selected.lease === undefined ? "no leader" : formatDuration(selected.lease), suffix);
-
-  const names = status.nodes.filter(node => node.kind === "candidate").map(node => node.name);
-  const maxLag = Math.max(10, ...points.flatMap(point => Object.values(point.lag)));
-  const magnitude = 10 ** Math.floor(Math.log10(maxLag));
-  const axisMax = Math.ceil(maxLag / magnitude) * magnitude;
-  drawChart($("#lag"), names.map(name => downsample(point => point.lag[name], Math.max)), axisMax, numberFormat.format(axisMax));
-  const standbys = names.filter(name => selected.lag[name] !== undefined);
-  setChartValue($("#lag"), standbys.map(name => numberFormat.format(selected.lag[name])).join(" / ") || "no hot standby",
-    standbys.length ? " " + standbys.join(" / ") + suffix : suffix);
-}
-
-function setChartValue(figure, text, suffix) {
-  const output = figure.querySelector("output");
-  if (output.textContent !== text + suffix) output.replaceChildren(text, element("small", {}, suffix));
-  figure.querySelector("svg").setAttribute("aria-label", figure.querySelector("h2").textContent + ": " + text + suffix);
-}
-
-const nearestPoint = time => points.reduce((best, point) => Math.abs(point.at - time) < Math.abs(best.at - time) ? point : best);
-
-/** Returns the time range of the charts, which covers the available data and at least one minute. */
-const chartRange = () => ({ start: Math.min(points[0].at, points.at(-1).at - MIN_CHART_SPAN), end: points.at(-1).at });
-
-/** Returns the worst value of each time bucket as [time, value]. The value is undefined if the bucket has none. */
-function downsample(valueOf, worseOf) {
-  const buckets = [];
-  const { start, end } = chartRange();
-  const step = (end - start) / CHART_BUCKETS;
-  const add = (bucket, value) => {
-    if (value !== undefined) bucket[1] = bucket[1] === undefined ? value : worseOf(bucket[1], value);
-  };
-  for (const point of points) {
-    const time = Math.ceil(point.at / step) * step;
-    if (!buckets.length || buckets.at(-1)[0] !== time) buckets.push([time]);
-    add(buckets.at(-1), valueOf(point));
-  }
-  // The last bucket is still incomplete, so it also includes the value of the previous one.
-  const [previous, last] = buckets.slice(-2);
-  if (last && last[1] !== undefined) add(last, previous[1]);
-  buckets.at(-1)[0] = end;
-  buckets[0][0] = points[0].at;
-  return buckets;
-}
-
-function drawChart(figure, allSeries, axisMax, axisLabel) {
-  const svg = figure.querySelector("svg");
-  const width = svg.getBoundingClientRect().width, bottom = 108, top = 12;
-  const { start, end } = chartRange();
-  const x = time => Math.max(0, time - start) / (end - start) * width;
-  const y = value => bottom - value / axisMax * (bottom - top);
-  const verticalLine = (kind, time) => svgElement("path", { class: kind, d: `M${x(time).toFixed(1)} ${top}V${bottom}` });
-  const parts = [
-    svgElement("path", { class: "axis", d: `M0 ${top}H${width}M0 ${bottom}H${width}` }),
-    svgElement("text", { x: 0, y: top - 4 }, axisLabel),
-    svgElement("text", { x: 0, y: bottom + 17 }, formatRounded(end - start) + " ago"),
-    svgElement("text", { x: width, y: bottom + 17, "text-anchor": "end" }, "now")
-  ];
-  for (const takeover of takeovers) {
-    const time = Date.parse(takeover.startedAt);
-    if (time > start && time <= end) parts.push(verticalLine("event", time));
-  }
-  allSeries.forEach((series, index) => {
-    for (const segment of splitAtGaps(series)) {
-      const path = segment.map(([time, value]) => x(time).toFixed(1) + " " + y(value).toFixed(1)).join("L");
-      if (allSeries.length === 1) {
-        parts.push(svgElement("path", { class: "area", d: `M${x(segment[0][0]).toFixed(1)} ${bottom}L${path}V${bottom}Z` }));
-      }
-      parts.push(svgElement("path", { class: allSeries.length > 2 && index % 2 ? "line other" : "line", d: "M" + path }));
-    }
-  });
-  if (hoverTime !== null) parts.push(verticalLine("cursor", nearestPoint(hoverTime).at));
-  svg.replaceChildren(...parts);
-}
-
-/** Splits a series where it has no values, that is, while there was no leader or the node was not a hot standby. */
-function splitAtGaps(series) {
-  const segments = [[]];
-  for (const bucket of series) {
-    if (bucket[1] !== undefined) segments.at(-1).push(bucket);
-    else if (segments.at(-1).length) segments.push([]);
-  }
-  return segments.filter(segment => segment.length);
-}
-
-// ---------------------------------------------------------------- Takeover history
-/** Maps each phase to its entry in the legend (CSS classes s0 to s4). Other phases belong to entry 1. */
-const PHASE_GROUPS = {
-  detection: 4, prevote: 0, vote: 0, catchup: 0, accept: 0, settling: 0,
-  "enter-epoch": 1, "add-virtual-ip": 1, "append-takeover-entries": 1,
-  "open-gate-to-listening": 2, announce: 3
+const PEER_EVENTS = {
+  absent: "disconnected", refused: "was refused by mfsmaster", "no-disks": "reported no working disk", stopped: "stopped"
 };
 
-const totalMicros = takeover => takeover.phases.reduce((sum, phase) => sum + phase.micros, 0);
-
-function renderTakeovers() {
-  const recent = takeovers.filter(takeover => takeover.leader).slice(-8).reverse();
-  $("#takeovers").hidden = !recent.length;
-  const maxMicros = Math.max(1, ...recent.map(totalMicros));
-  const rows = recent.map(takeover => [takeover, latest.takeoverNotes.find(notes => notes.epoch === takeover.epoch)]);
-  updateChildren($("#takeovers ol"), rows, all => all.flatMap(([takeover, notes]) => [
-    element("li", {}, takeoverDetails(takeover, notes, maxMicros)),
-    ...(notes?.gap ? [element("li", { className: "gap" }, ...withCommands(toSentence(notes.gap)))] : [])]));
+/** Lists all takeovers that the agent reports, and fills the list with the latest other events. */
+function renderEvents() {
+  const { status, takeovers = [], takeoverNotes } = latest;
+  const peerEvents = (kind, peers) => (peers?.unavailable ?? []).map(peer =>
+    ({ at: peer.since, text: `The ${kind} ${peerName(peer)} ${PEER_EVENTS[peer.state] ?? peer.state}` }));
+  const newestFirst = (a, b) => Date.parse(b.at) - Date.parse(a.at);
+  const others = [...peerEvents("chunkserver", status.fileSystem?.chunkservers), ...peerEvents("mount", status.fileSystem?.mounts)];
+  if (status.lastBackup) others.push({ at: status.lastBackup.at, text: status.lastBackup.node + " wrote a backup of the metadata" });
+  const events = [
+    ...takeovers.toReversed().map(takeover =>
+      ({ at: takeover.startedAt, takeover, notes: takeoverNotes.find(notes => notes.epoch === takeover.epoch) })),
+    ...others.sort(newestFirst).slice(0, MAX_EVENTS - takeovers.length)].sort(newestFirst);
+  $("#events").hidden = !events.length;
+  updateChildren($("#events ol"), [events, source], () => events.map(event => element("li", {},
+    element("time", { dateTime: event.at }, formatTime(new Date(event.at))),
+    element("div", {}, ...(event.takeover ? describeTakeover(event.takeover, event.notes) : [paragraph("", event.text)])))));
 }
 
-function takeoverDetails(takeover, notes, maxMicros) {
+function describeTakeover(takeover, notes) {
   const reason = (TAKEOVER_REASONS[takeover.reason] || (() => takeover.reason))(takeover.previousLeader || "the leader");
-  const bar = element("div", { className: "bar" }, ...takeover.phases.map(phase => {
-    const part = element("i", { className: "s" + (PHASE_GROUPS[phase.name] ?? 1), title: phase.name });
-    part.style.width = phase.micros / maxMicros * 100 + "%";
-    return part;
-  }));
-  bar.setAttribute("aria-hidden", "true");
-  const phases = element("dl", { className: "phases" }, ...takeover.phases.map(phase => element("div", {},
-    element("dt", {}, phase.name.replaceAll("-", " ")), element("dd", {}, (phase.micros / 1000).toFixed(1) + " ms"))));
-  const outcome = [
-    "Epoch " + takeover.epoch + ": " + (notes?.verdict ?? "run `mfsha history` to see whether changes were lost"),
-    takeover.lostCount && "`mfsha history --lost " + takeover.epoch + "` lists the lost changes",
-    ...(notes?.warnings ?? []), takeover.recovery && recoveryOutcome(takeover.recovery)
-  ].filter(Boolean).map(text => paragraph("outcome", ...withCommands(toSentence(text))));
+  const pause = notes.pauseMillis === undefined ? "" : "Applications paused for about " + formatDuration(notes.pauseMillis)
+    + (takeover.reason === "master-lost" ? " after the failure was detected. " : ". ");
   const isCertain = takeover.reason === "rollback" || (takeover.lostCount && !takeover.hasAllAcked);
-  const mark = notes?.mayHaveLoss ? [element("strong", { className: "bad" }, isCertain ? "Changes were lost" : "Changes may be lost")] : [];
-  return element("details", {},
-    element("summary", {},
-      element("time", { dateTime: takeover.startedAt }, formatTime(new Date(takeover.startedAt))),
-      element("span", {}, element("em", {}, takeover.leader), ": " + reason, ...mark),
-      bar,
-      element("b", {}, formatDuration(totalMicros(takeover) / 1000))),
-    ...outcome, phases);
+  const remarks = [
+    pause + toSentence(notes.verdict),
+    takeover.lostCount && "`mfsha history --lost " + takeover.epoch + "` lists the lost changes", ...notes.warnings];
+  return [paragraph("", element("em", {}, takeover.leader), " became the leader: " + reason),
+    ...(notes.mayHaveLoss ? [paragraph("bad", isCertain ? "Changes were lost" : "Changes may be lost")] : []),
+    ...remarks.filter(Boolean).map(text => paragraph("note", ...withCommands(toSentence(text))))];
 }
 
 // ---------------------------------------------------------------- Startup
-for (const svg of document.querySelectorAll("figure svg")) {
-  svg.addEventListener("pointermove", event => {
-    const { start, end } = chartRange();
-    const rect = svg.getBoundingClientRect();
-    hoverTime = start + (event.clientX - rect.left) / rect.width * (end - start);
-    renderCharts(latest);
-  });
-  svg.addEventListener("pointerleave", () => {
-    hoverTime = null;
-    renderCharts(latest);
-  });
-}
-new ResizeObserver(() => {
-  if (!latest) return;
-  renderLinks(latest.status);
-  renderCharts(latest);
-}).observe($(".diagram"));
+new ResizeObserver(() => latest && renderLinks(latest.status)).observe($(".diagram"));
 poll();

@@ -18,8 +18,7 @@ public final class HttpFuzzer {
     private static final String M1 = "http://10.77.0.11:9431";
     private static final InetSocketAddress LOCAL = new InetSocketAddress(InetAddress.getLoopbackAddress(), 9431);
     private static final Optional<Snapshot> SNAPSHOT = Optional.of(Snapshots.seenBy("m2"));
-    private static final Routes ROUTES =
-            new Routes(new Overview(new StatusHistory(), 500, Map.of("m1", M1)), new AllowedOrigins(Set.of(M1)));
+    private static final Routes ROUTES = new Routes(new Overview(Map.of("m1", M1)), new AllowedOrigins(Set.of(M1)));
 
     private HttpFuzzer() {}
 

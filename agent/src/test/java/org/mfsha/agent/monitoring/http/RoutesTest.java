@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.mfsha.node.status.ProblemId;
 import org.mfsha.node.status.RecordJson;
 import org.mfsha.node.status.Status;
 import org.mfsha.node.status.TestJson;
@@ -16,11 +18,9 @@ import org.mfsha.node.status.TestJson;
 final class RoutesTest {
     private static final String M1 = "http://10.77.0.11:9431";
 
-    private final StatusHistory statusHistory = new StatusHistory();
     private Optional<Snapshot> snapshot = Optional.of(Snapshots.seenBy("m2"));
-    private final Routes routes = new Routes(
-            new Overview(statusHistory, 500, Map.of("m1", M1, "m2", "http://10.77.0.12:9431")),
-            new AllowedOrigins(Set.of(M1)));
+    private final Routes routes =
+            new Routes(new Overview(Map.of("m1", M1, "m2", "http://10.77.0.12:9431")), new AllowedOrigins(Set.of(M1)));
 
     private Response request(String method, String path, String query, String host, Optional<String> origin) {
         String target = query.isEmpty() ? path : path + "?" + query;
@@ -120,15 +120,35 @@ final class RoutesTest {
     }
 
     @Test
-    void overviewReturnsOnlyDataPointsAfterGivenTime() {
-        statusHistory.add(Snapshots.seenBy("m2"));
+    void overviewHasTheRecentTakeoversWithoutNamesOfLostFiles() {
+        String body = get("/overview", "").body();
 
-        assertThat(dataPointsAfter(0))
-                .isEqualTo(List.of(Map.of("at", Snapshots.AT_MILLIS, "lease", 430, "lag", Map.of("m2", 3))));
-        assertThat(dataPointsAfter(Snapshots.AT_MILLIS)).isEqualTo(List.of());
+        assertThat((List<?>) TestJson.parseObject(body).get("takeovers"))
+                .hasSameSizeAs(snapshot.orElseThrow().takeovers());
+        assertThat(body).doesNotContain("payroll");
     }
 
-    private Object dataPointsAfter(long millis) {
-        return TestJson.parseObject(get("/overview", "after=" + millis).body()).get("points");
+    /** The status page forms the anchors by the same rule. */
+    @Test
+    void servesTheSectionOfTheManualForEveryProblem() {
+        for (ProblemId id : ProblemId.values()) {
+            String anchor =
+                    id.guideSection().toLowerCase(Locale.ROOT).replace(' ', '-').replaceAll("[^\\w-]", "");
+            Response page = get("/docs/" + id.guide().file(), "");
+
+            assertThat(page.contentType()).as(id.label()).startsWith("text/html");
+            assertThat(page.body().contains(" id=\"" + anchor))
+                    .as(id.guideReference())
+                    .isTrue();
+            assertThat(page.headers().get("Content-Security-Policy")).doesNotContain("script-src");
+        }
+    }
+
+    @Test
+    void servesPicturesOfTheManualButNoOtherResource() {
+        assertThat(get("/docs/overview.svg", "").contentType()).isEqualTo("image/svg+xml");
+        for (String path : List.of("/docs/../README.md", "/../page.js", "/docs/guide/absent.md", "/docs/guide")) {
+            assertThat(get(path, "").status()).as(path).isEqualTo(404);
+        }
     }
 }

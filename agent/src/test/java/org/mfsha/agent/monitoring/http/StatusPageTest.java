@@ -13,31 +13,32 @@ import org.junit.jupiter.api.Test;
 final class StatusPageTest {
     private static final Pattern CODE = Pattern.compile("(?s)<(script|style)>(.*?)</\\1>");
 
-    private final StatusPage page = StatusPage.load(List.of("http://10.77.0.11:9431"));
+    private final Response page = Pages.statusPage(List.of("http://10.77.0.11:9431"));
+    private final String policy = page.headers().get("Content-Security-Policy");
 
     @Test
     void contentSecurityPolicyAllowsOnlyEmbeddedScriptAndStyle() throws Exception {
         int parts = 0;
-        for (Matcher code = CODE.matcher(page.html()); code.find(); parts++) {
+        for (Matcher code = CODE.matcher(page.body()); code.find(); parts++) {
             byte[] hash =
                     MessageDigest.getInstance("SHA-256").digest(code.group(2).getBytes(StandardCharsets.UTF_8));
-            assertThat(page.policy())
+            assertThat(policy)
                     .contains(code.group(1) + "-src 'sha256-"
                             + Base64.getEncoder().encodeToString(hash) + "'");
         }
         assertThat(parts).isEqualTo(2);
-        assertThat(page.policy()).startsWith("default-src 'none'; ").doesNotContain("unsafe");
+        assertThat(policy).startsWith("default-src 'none'; ").doesNotContain("unsafe");
     }
 
     @Test
     void connectsOnlyToClusterAgents() {
-        assertThat(page.policy()).contains("connect-src 'self' http://10.77.0.11:9431;");
-        assertThat(page.html().replace("http://www.w3.org/2000/svg", "")).doesNotContain("http:", "https:", "//cdn");
+        assertThat(policy).contains("connect-src 'self' http://10.77.0.11:9431;");
+        assertThat(page.body().replace("http://www.w3.org/2000/svg", "")).doesNotContain("http:", "https:", "//cdn");
     }
 
     /** The content security policy forbids these attributes, so the browser would silently ignore them. */
     @Test
     void hasNoInlineStyleOrEventHandlerAttributes() {
-        assertThat(page.html()).doesNotContainPattern("<[a-z][^>]* (style|on[a-z]+)=");
+        assertThat(page.body()).doesNotContainPattern("<[a-z][^>]* (style|on[a-z]+)=");
     }
 }
