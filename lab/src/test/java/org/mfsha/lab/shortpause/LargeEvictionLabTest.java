@@ -60,8 +60,10 @@ class LargeEvictionLabTest extends LockedFilesTests {
         Commands.Result result = evict(address("client2"));
         System.out.printf("evicted %d mounts in %d ms%n", MOUNTS, (System.nanoTime() - start) / 1_000_000);
 
+        result.output().lines().filter(line -> line.endsWith(" ...")).forEach(System.out::println);
         assertThat(result.output()).contains("/" + name + "-" + (MOUNTS - 1) + "-0");
         assertThat(tryLock(name + "-0-0")).isZero();
+        cluster.lab().switchover(Optional.of(standby)); // It fails unless the standby has kept up.
         String host = address("client2");
         assertThat(sessions()).noneMatch(session -> session.address().equals(host));
     }

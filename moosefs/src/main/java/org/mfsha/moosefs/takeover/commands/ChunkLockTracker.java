@@ -252,18 +252,21 @@ public final class ChunkLockTracker implements Tracker {
      * @param untilSeconds locks that expire before this time are ignored
      */
     public long countAbandoned(long sinceVersion, long untilSeconds) {
+        Set<Long> sessions = openInodes.sessions();
         return locks.values().stream()
                 .filter(lock -> lock.grant().version() >= sinceVersion && lock.lockedUntilSeconds() >= untilSeconds)
-                .filter(this::isAbandoned)
+                .filter(lock -> isAbandoned(lock, sessions))
                 .count();
     }
 
-    private boolean isAbandoned(ChunkLock lock) {
+    /** Does not use the index of the openers, because each file that is opened would make it visit all others. */
+    private boolean isAbandoned(ChunkLock lock, Set<Long> withFiles) {
         return hasAllOpenFiles()
                 && (lock.cause() == ChunkLock.Cause.WRITE || lock.cause() == ChunkLock.Cause.SHARED_WRITE)
                 && ownersOf(lock)
                         .map(sessions -> !sessions.stream().allMatch(owner -> openInodes.isOpen(owner, lock.inode())))
-                        .orElseGet(() -> openInodes.sessionsHolding(lock.inode(), 1) == 0);
+                        .orElseGet(() ->
+                                withFiles.stream().noneMatch(session -> openInodes.isOpen(session, lock.inode())));
     }
 
     /** Returns the chunks whose writes ended shortly before the given time or have not ended, oldest first. */

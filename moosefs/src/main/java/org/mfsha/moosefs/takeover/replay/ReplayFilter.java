@@ -193,15 +193,27 @@ public final class ReplayFilter {
                 flocks.release(release.number(0), release.number(1));
                 posixLocks.release(release.number(0), release.number(1));
             }
-            case CLOSE_ALL -> {
-                long session = ParsedEntry.parse(line).number(0);
-                openFiles.removeSession(session);
-                flocks.release(session);
-                posixLocks.release(session);
-            }
+            case CLOSE_ALL -> closeAll(ParsedEntry.parse(line).number(0));
             case NONE -> {}
         }
         return true;
+    }
+
+    /**
+     * Like mfsmaster, visits only the session's open files (openfiles.c, of_session_removed). An eviction can remove
+     * thousands of sessions at once, and a search of all locks for each would stall the standby.
+     */
+    private void closeAll(long session) {
+        if (tracksOpenFiles && openFiles.isComplete()) {
+            openFiles.inodesOf(session).forEachRemaining((long inode) -> {
+                flocks.release(session, inode);
+                posixLocks.release(session, inode);
+            });
+        } else {
+            flocks.release(session);
+            posixLocks.release(session);
+        }
+        openFiles.removeSession(session);
     }
 
     private boolean accept(OnChunks effect, ChangelogEntry line) throws MetadataException {

@@ -227,6 +227,7 @@ final class ReplayFilterTest {
     @Test
     void masksPosixLockThatIsLoggedBeforePreviousHoldersSessionIsDeleted() {
         assertThat(masked(
+                        "ACQUIRE(1,5)",
                         "POSIXLOCK(5,1,1,W," + WHOLE_FILE + ",3)",
                         "POSIXLOCK(5,2,1,W,0,100,4)",
                         "SESDEL(1)",
