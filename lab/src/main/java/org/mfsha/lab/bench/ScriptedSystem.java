@@ -142,8 +142,11 @@ final class ScriptedSystem implements SystemUnderTest {
             configure(machine);
         }
         Host first = machines.getFirst();
-        start(first, "mfsmaster");
-        Await.until("mfsmaster on " + first.name(), timeout, () -> isListening(first));
+        startMaster(first, timeout);
+        if (lab.spec().files() == 0) { // A metalogger can download a new file system only when it has been saved.
+            stopMaster(first.name());
+            startMaster(first, timeout);
+        }
         startFailoverManager(first);
         awaitLeader(first.name(), timeout);
         for (Host machine : machines) {
@@ -157,6 +160,21 @@ final class ScriptedSystem implements SystemUnderTest {
             awaitCheckpoint(other, timeout);
             startFailoverManager(other);
         }
+    }
+
+    private void startMaster(Host host, Duration timeout) throws IOException, InterruptedException, TimeoutException {
+        start(host, "mfsmaster");
+        Await.until("mfsmaster on " + host.name(), timeout, () -> isListening(host));
+    }
+
+    private void stopMaster(String host) throws IOException, InterruptedException, TimeoutException {
+        List<String> kill = new ArrayList<>(List.of("kill"));
+        lab.processes(host, ProcessSelector.MFSMASTER).forEach(master -> kill.add(Long.toString(master.pid())));
+        Commands.tryRun(kill); // a child forked to save the metadata may have exited already
+        Await.until(
+                "exit of mfsmaster on " + host,
+                STOP_TIMEOUT,
+                () -> lab.processes(host, ProcessSelector.MFSMASTER).isEmpty());
     }
 
     private static void start(Host host, String program) throws IOException {
@@ -232,13 +250,7 @@ final class ScriptedSystem implements SystemUnderTest {
      */
     @Override
     public void switchOver(String leader) throws IOException, InterruptedException, TimeoutException {
-        List<String> kill = new ArrayList<>(List.of("kill"));
-        lab.processes(leader, ProcessSelector.MFSMASTER).forEach(master -> kill.add(Long.toString(master.pid())));
-        Commands.tryRun(kill); // a child forked to save the metadata may have exited already
-        Await.until(
-                "exit of mfsmaster on " + leader,
-                STOP_TIMEOUT,
-                () -> lab.processes(leader, ProcessSelector.MFSMASTER).isEmpty());
+        stopMaster(leader);
         String managerPid = Files.readString(stateFile(lab.host(leader), "failover-manager.pid"))
                 .strip();
         Commands.run("kill", managerPid);
