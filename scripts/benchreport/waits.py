@@ -1,16 +1,27 @@
 """Computes the waits of each kind of call in each fault, from the cells of the kind `waits`."""
+
 from statistics import median
 from typing import Any
 
 Result = dict[str, Any]
 
 FAULTS = {
-    "switchover": "switchover", "master-crash": "crash of mfsmaster", "agent-crash": "crash of the agent",
-    "hang": "hang of mfsmaster", "leader-loss": "loss of the leader's host", "standby-loss": "loss of a standby's host",
+    "switchover": "switchover",
+    "master-crash": "crash of mfsmaster",
+    "agent-crash": "crash of the agent",
+    "hang": "hang of mfsmaster",
+    "leader-loss": "loss of the leader's host",
+    "standby-loss": "loss of a standby's host",
 }
 CALLS = {
-    "names": "names", "reads": "reads", "overwrites": "overwrites", "appends": "appends",
-    "mixed_writes": "mixed writes", "locks": "locks", "truncations": "truncations", "snapshots": "snapshots",
+    "names": "names",
+    "reads": "reads",
+    "overwrites": "overwrites",
+    "appends": "appends",
+    "mixed_writes": "mixed writes",
+    "locks": "locks",
+    "truncations": "truncations",
+    "snapshots": "snapshots",
     "df": "`df`",
 }
 LAYOUTS = {"dedicated": "Dedicated masters", "trio": "Three hosts with all roles"}

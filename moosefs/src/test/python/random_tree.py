@@ -102,7 +102,7 @@ def describe(top: bytes) -> None:
     status = {path: os.lstat(path) for path in sorted(paths)}
     plain = [path for path, each in status.items() if stat.S_ISDIR(each.st_mode) or stat.S_ISREG(each.st_mode)]
     columns = [moosefs_attributes(program, plain) for program in ("mfsgetsclass", "mfsgettrashtime", "mfsgeteattr")]
-    moosefs = dict(zip(plain, zip(*columns)))
+    moosefs = dict(zip(plain, zip(*columns, strict=False), strict=False))
     first_names: dict[int, bytes] = {}
     for path, each in status.items():
         name = b"." + path.removeprefix(top)
@@ -115,7 +115,7 @@ def describe(top: bytes) -> None:
                 facts.append(hashlib.sha256(file.read()).hexdigest())
         elif stat.S_ISDIR(each.st_mode):
             lines = tool("mfsgetquota", path).splitlines()
-            facts.append([line.split(b"|")[2:] for line in lines if line.startswith(b" inodes")][0][::2][:2])
+            facts.append(next(line.split(b"|")[2:] for line in lines if line.startswith(b" inodes"))[::2][:2])
         else:
             facts += [each.st_atime if not stat.S_ISLNK(each.st_mode) else os.readlink(path)]
         print(ascii(name), f"{each.st_uid}:{each.st_gid} {each.st_mode:o} {acl}", ascii(facts), sep="\t")
