@@ -76,7 +76,7 @@ public final class RecoveryPolicy {
     private final Phase phase;
     private final Clients clients;
     private final Sessions sessions;
-    private final RequestScheduler scheduler = new RequestScheduler(this::delays, this::forward);
+    private final RequestScheduler scheduler = new RequestScheduler(this::decide, this::forward);
 
     // The protections, in the order of their sections in docs/internals/recovery.md.
     private final UnregisteredChunks registration;
@@ -269,11 +269,11 @@ public final class RecoveryPolicy {
         registration.requested(now);
     }
 
-    /** Returns whether any protection needs the request to wait in the proxy. */
-    private boolean delays(Request request, long now) {
+    /** Returns the kind of wait in the proxy that the protections need for the request. */
+    private Wait decide(Request request, long now) {
         Wait wait = waitOf(request, now);
         caches.waits(request, wait, now);
-        return wait != Wait.NONE;
+        return wait;
     }
 
     private Wait waitOf(Request request, long now) {
@@ -659,7 +659,10 @@ public final class RecoveryPolicy {
         return scheduler.delayedTotal();
     }
 
-    /** Returns the longest time for which a request has been delayed or retried. */
+    /**
+     * Returns the longest time for which a request has been delayed or retried, rounded down to a tick. An
+     * {@linkplain Wait#ORDINARY ordinary} wait does not count: a buffered write can wait a minute for another mount's.
+     */
     public Duration longestDelay() {
         return Duration.ofNanos(scheduler.longestDelayNanos());
     }

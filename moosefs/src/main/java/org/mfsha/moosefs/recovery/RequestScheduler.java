@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.ObjLongConsumer;
 import org.mfsha.moosefs.recovery.clients.Request;
+import org.mfsha.moosefs.recovery.clients.Wait;
 import org.mfsha.moosefs.recovery.protocol.Messages.Slot;
 
 /**
@@ -21,7 +22,7 @@ final class RequestScheduler {
 
     /** Decides whether a request must wait. */
     interface Rule {
-        boolean delays(Request request, long now);
+        Wait decide(Request request, long now);
     }
 
     private final Rule rule;
@@ -42,7 +43,7 @@ final class RequestScheduler {
 
     /** Forwards a new request, or delays it if it has to wait. */
     void submit(Request request, long now) {
-        if (rule.delays(request, now)) {
+        if (rule.decide(request, now) != Wait.NONE) {
             delay(request);
         } else {
             forward.accept(request, now);
@@ -87,11 +88,15 @@ final class RequestScheduler {
     }
 
     private void reconsider(Request request, long now) {
-        longestDelayNanos = Math.max(longestDelayNanos, now - request.arrivedAt());
         request.client().isolate(() -> {
-            if (!rule.delays(request, now)) {
-                remove(request);
-                forward.accept(request, now);
+            switch (rule.decide(request, now)) {
+                case NONE -> {
+                    remove(request);
+                    forward.accept(request, now);
+                }
+                case ORDINARY -> {} // It would wait without the fault too.
+                case FOR_CHUNK, ADDED, FOR_READERS ->
+                    longestDelayNanos = Math.max(longestDelayNanos, now - request.arrivedAt());
             }
         });
     }

@@ -22,8 +22,8 @@ import java.util.Optional;
  * @param waitingFor an event without which the recovery cannot end; completes the phrase "waiting for ..."
  * @param paced whether chunk registration is being slowed down so that clients are served first
  * @param resends the possibly resent requests that failed or were not covered; empty if there are none
- * @param longestDelayMillis the longest time for which the proxy has delayed or retried a request; empty if the leader
- *     runs release 0.7.0
+ * @param longestDelayMillis the longest time for which the proxy has delayed or retried a request because of the fault;
+ *     empty if the leader runs release 0.7.0
  */
 public record RecoveryStatus(
         boolean active,

@@ -288,6 +288,21 @@ final class AppendReservationTest {
     }
 
     @Test
+    void doesNotReportTheWaitForTheWriteOfALiveMountAsADelay() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        Mount writer = scenario.reconnect(1);
+        Mount other = scenario.reconnect(2);
+        writer.assertForwarded(write(1, FILE));
+        writer.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+        other.assertDelayed(write(1, FILE));
+
+        scenario.advance(60_000);
+
+        other.assertMasterReceived();
+        assertThat(scenario.policy.longestDelay()).isZero();
+    }
+
+    @Test
     void reportsTheSessionsAndLocksThatItWaitsFor() {
         var scenario = new Scenario(Map.of((long) FILE, Set.of(1L)), Scenario.openWrite(CHUNK, FILE, false));
 
