@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.backup.verify.VerificationLog;
@@ -67,7 +68,8 @@ final class CompatibilityTest {
         assertThat(Maintenance.in(data, "m2").blocker().orElseThrow())
                 .startsWith("in maintenance mode since 2027-01-05T15:16:43Z");
         assertThat(DurableFile.read(data.resolve("superseded-nodes"))).contains(List.of("old1", "old2"));
-        assertThat(SharedConfig.decode(DurableFile.read(data.resolve("moosefs-config")).orElseThrow())
+        assertThat(SharedConfig.decode(
+                                DurableFile.read(data.resolve("moosefs-config")).orElseThrow())
                         .text(SettingsFile.EXPORTS))
                 .isEqualTo("* / rw\n");
         for (String name : List.of("moosefs-config-version", "settings-version")) {
@@ -88,6 +90,23 @@ final class CompatibilityTest {
         var charts = new ByteArrayOutputStream();
         new Charts(formerLeader).copyTo(charts);
         assertThat(charts.toString(StandardCharsets.US_ASCII)).isEqualTo("charts of mfsmaster\n");
+    }
+
+    /** {@code left-TIME} is a former DATA_PATH, which mfsha does not read again. */
+    @Test
+    void hasStoredSampleOfEveryFileInTheManual() throws IOException {
+        List<String> listed =
+                Files.readAllLines(Path.of(System.getProperty("mfsha.root"), "docs/reference/manual.md")).stream()
+                        .filter(line -> line.startsWith("- `DATA_PATH/"))
+                        .flatMap(line -> Stream.of(line.replaceFirst("- `DATA_PATH/([^`/]+).*", "$1")
+                                .split(", ")))
+                        .filter(name -> !name.equals("left-TIME"))
+                        .toList();
+
+        try (Stream<Path> samples = Files.walk(StoredData.ROOT, 3)) {
+            assertThat(samples.map(file -> file.getFileName().toString())).containsAll(listed);
+        }
+        assertThat(listed).contains("voter-state", "archive");
     }
 
     @Test
@@ -175,7 +194,7 @@ final class CompatibilityTest {
     /** The datagram is the first from m2 to m1, with the older of the two keys in the key file. */
     @Test
     void readsKeyFileAndAuthenticatesDatagram(@TempDir Path directory) throws Exception {
-        Path keyFile = Files.copy(release.resolve("key.txt"), directory.resolve("mfsha.key"));
+        Path keyFile = Files.copy(StoredData.ROOT.resolve("0.7.0/etc/key.txt"), directory.resolve("mfsha.key"));
         Files.setPosixFilePermissions(keyFile, PosixFilePermissions.fromString("rw-------"));
         byte[] datagram = Base64.getMimeDecoder().decode(Files.readAllBytes(release.resolve("datagram.txt")));
         KeyRing keys = new KeyRing(KeyFile.read(keyFile));

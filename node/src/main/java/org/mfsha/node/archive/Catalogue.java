@@ -127,7 +127,7 @@ public record Catalogue(
         Path nested = directory.resolve("archive"); // The operator may have copied the whole DATA_PATH.
         Catalogue copy = new Archive(Files.isDirectory(nested) ? nested : directory).read();
         if (copy.segments().isEmpty() && copy.problems().isEmpty()) {
-            throw new IOException(directory + ": not an archive; specify a copy of DATA_PATH/archive from a candidate");
+            throw new IOException(directory + ": not an archive; specify a backup, or a copy of DATA_PATH/archive");
         }
         return copy;
     }

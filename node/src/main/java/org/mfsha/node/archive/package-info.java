@@ -28,6 +28,10 @@
  * be restored. {@link org.mfsha.node.archive.Restorer} runs an unmodified mfsmaster to build a version, and
  * checks the result against the request.
  *
+ * <p><b>Backups.</b> A {@link org.mfsha.node.archive.BackupDirectory} holds a second archive, which {@link
+ * org.mfsha.node.archive.ArchiveCopy} extends from a node's catalogue, including the entries that are not archived yet.
+ * It is therefore restored like any other archive.
+ *
  * <p><b>Restore targets.</b> A version corresponds to the log position that {@code mfsha status} shows: version V is
  * the state in which entry V is the next to be applied. A time T denotes the state immediately before the first entry
  * whose timestamp is later than T. Timestamps are whole seconds from the clock of the leader that wrote the entry. If

@@ -27,7 +27,12 @@ class StoredArchiveIT {
     private Path directory;
 
     @ParameterizedTest
-    @CsvSource({"0.7.0/standby/archive, 53, file other", "0.7.0/standby/archive, 40, file", "oldest-archive, 30, file"})
+    @CsvSource({
+        "0.7.0/standby/archive, 53, file other",
+        "0.7.0/standby/archive, 40, file",
+        "0.8.0/backup, 53, file other",
+        "oldest-archive, 30, file"
+    })
     void restoresVersionWithItsFiles(String name, long version, String files) throws Exception {
         assumeTrue(Files.isExecutable(ReferenceMaster.PROGRAM), "mfsmaster is not installed");
         assumeTrue(!MasterProgram.version(ReferenceMaster.PROGRAM).startsWith("3."), "the archives need MooseFS 4");

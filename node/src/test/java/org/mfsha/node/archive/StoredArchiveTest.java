@@ -22,7 +22,7 @@ class StoredArchiveTest {
     private Path directory;
 
     @ParameterizedTest
-    @CsvSource({"0.7.0/standby/archive, 53", "oldest-archive, 30"})
+    @CsvSource({"0.7.0/standby/archive, 53", "0.8.0/backup, 53", "oldest-archive, 30"})
     void readsEveryFileOfArchive(String name, long end) throws IOException {
         Catalogue catalogue = Catalogue.ofCopy(StoredData.ROOT.resolve(name));
 

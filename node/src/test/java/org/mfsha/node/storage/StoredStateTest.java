@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -93,6 +94,7 @@ class StoredStateTest {
     void readsPositionsAndDissolution() throws IOException {
         assertThat(new FinalPositionFile(standby).read()).contains(new Position(2, 18));
         assertThat(new AcknowledgedPositionFile(later).get().end()).isEqualTo(new Position(3, 53));
+        assertThat(new FinalDrainFile(later).latest()).contains(new FinalDrain(new Position(3, 53), Set.of(2L, 4L)));
         assertThat(new Dissolution(standby).dissolvedBy()).contains("m1");
         assertThat(new Dissolution(standby).lastLeaderEpoch()).contains(2L);
     }
