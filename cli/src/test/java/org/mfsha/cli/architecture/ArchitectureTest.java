@@ -193,7 +193,8 @@ final class ArchitectureTest {
     /** A component that takes one of these records hides what it uses. */
     @Test
     void onlyClassesThatConnectComponentsTakeAllSharedParts() {
-        assertThat(usersOf("org.mfsha.agent.runtime.Cluster")).containsOnly("Agent", "AgentOperations", "AgentTasks", "Candidate", "CandidateOperations");
+        assertThat(usersOf("org.mfsha.agent.runtime.Cluster"))
+                .containsOnly("Agent", "AgentOperations", "AgentTasks", "Candidate", "CandidateOperations");
         assertThat(usersOf(LeaderContext.class.getName()))
                 .containsOnly("Cluster", "ReplicaController", "Takeover", "ActiveMaster", "ChunkTasks");
     }
@@ -390,6 +391,9 @@ final class ArchitectureTest {
                 .and()
                 // Polls the agent until the locks from before a reboot are released.
                 .doNotHaveFullyQualifiedName("org.mfsha.cli.commands.StatusCommand")
+                .and()
+                // Polls the changelog, which another process writes.
+                .doNotHaveFullyQualifiedName("org.mfsha.cli.commands.CurrentHistory")
                 .and()
                 // Delays the restart of a failed task.
                 .doNotHaveFullyQualifiedName("org.mfsha.node.workers.Workers")
