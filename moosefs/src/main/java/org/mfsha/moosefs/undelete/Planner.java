@@ -136,14 +136,11 @@ final class Planner {
     private boolean isRestored(Inode found, PastInode past) {
         Optional<Inode> survivor = survivor(past);
         if (survivor.isEmpty()) {
-            return resembles(found, past);
+            return replay.isBuilt(found, past) && resembles(found, past);
         }
         Inode old = survivor.get();
         return found.number() == old.number()
-                || (found.type() == old.type()
-                        && found.uid() == old.uid()
-                        && found.length() == old.length()
-                        && found.mtime() == old.mtime());
+                || (replay.isBuilt(found, past) && found.length() == old.length() && found.mtime() == old.mtime());
     }
 
     private static boolean resembles(Inode inode, PastInode past) {

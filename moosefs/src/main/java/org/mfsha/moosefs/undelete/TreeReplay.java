@@ -33,8 +33,13 @@ final class TreeReplay {
     private final PastTree tree;
     private final long lastVersion;
     private final boolean includesNewNames;
+
+    /** The inodes that a restoration may have created, with their targets if they are symbolic links. */
+    private final Map<Long, String> built = new HashMap<>();
+
+    /** Those of them that have been neither changed nor moved since. */
     private final Set<Long> unfinished = new HashSet<>();
-    private final Map<Long, String> symlinksOfRoot = new HashMap<>();
+
     private long freedUntilSeconds;
     private long reusableBySnapshotUntilSeconds;
 
@@ -53,13 +58,14 @@ final class TreeReplay {
         return create.number(3) == UNFINISHED_MODE && create.number(5) == 0;
     }
 
-    /** Returns whether an existing inode is left from an interrupted attempt to restore a past one. */
+    /** Returns whether an existing inode stems from an attempt to restore one like a past inode. */
+    boolean isBuilt(Inode present, PastInode past) {
+        return present.type() == past.type && past.target.equals(built.get(present.number()));
+    }
+
+    /** Returns whether that attempt was interrupted before it finished the inode. */
     boolean isUnfinished(Inode present, PastInode past) {
-        return present.type() == past.type
-                && present.uid() == 0
-                && (past.type == Inode.Type.SYMLINK
-                        ? past.target.equals(symlinksOfRoot.get(present.number()))
-                        : unfinished.contains(present.number()));
+        return isBuilt(present, past) && unfinished.contains(present.number());
     }
 
     /** Returns whether a snapshot, whose entry does not list its inodes, may have received the number of an inode. */
@@ -103,13 +109,12 @@ final class TreeReplay {
     private void create(ParsedEntry entry) throws IOException {
         long number = entry.numericResult();
         tree.reuse(number);
-        forget(number);
+        built.remove(number);
         boolean isSymlink = entry.operation() == ChangelogOperation.SYMLINK;
         String target = isSymlink ? EscapedName.exact(entry.arguments().get(2)) : "";
-        if (isSymlink && entry.number(3) == 0) {
+        if (isSymlink ? entry.number(3) == 0 : createsUnfinished(entry)) { // A link has no mode that could mark it.
             tree.reserve(128L + target.length());
-            symlinksOfRoot.put(number, target);
-        } else if (!isSymlink && createsUnfinished(entry)) {
+            built.put(number, target);
             unfinished.add(number);
         }
         Place place = place(entry, 0);
@@ -139,11 +144,6 @@ final class TreeReplay {
         inode.flags = directory.flags & INHERITED_FLAGS;
     }
 
-    private void forget(long number) {
-        unfinished.remove(number);
-        symlinksOfRoot.remove(number);
-    }
-
     private void link(ParsedEntry entry) throws IOException {
         Place place = place(entry, 1);
         Optional<PastInode> directory = growing(entry, place);
@@ -153,7 +153,6 @@ final class TreeReplay {
     }
 
     private void unlink(ParsedEntry entry) throws IOException {
-        forget(entry.numericResult());
         Place place = place(entry, 0);
         Optional<PastEntry> removed = tree.take(place);
         Optional<PastInode> directory = growing(entry, place);
@@ -180,7 +179,7 @@ final class TreeReplay {
     }
 
     private void move(ParsedEntry entry) throws IOException {
-        forget(entry.numericResult());
+        unfinished.remove(entry.numericResult());
         if (entry.version() > lastVersion) {
             return;
         }
@@ -230,7 +229,7 @@ final class TreeReplay {
 
     private void change(ParsedEntry entry) throws IOException {
         if (entry.operation() == ChangelogOperation.ATTR) {
-            forget(entry.number(0));
+            unfinished.remove(entry.number(0));
         }
         PastInode inode = tree.inode(entry.number(0));
         if (inode == null || entry.version() > lastVersion || (inode.names == 0 && inode.entry != null)) {

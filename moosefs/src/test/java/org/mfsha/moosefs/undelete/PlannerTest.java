@@ -63,6 +63,14 @@ class PlannerTest {
         assertThat(plan(file(2, 0644, 5)).outcome).isEqualTo(Outcome.NAME_IN_USE);
     }
 
+    @Test
+    void newFileWithTheSameOwnerSizeAndTimeIsNotTakenForTheRestoredOne() throws IOException {
+        log("1000|CREATE(1,f,1,420,18,0,0,0):7");
+        entries.put(new Place(Inode.ROOT, "f"), file(7, 0644, 5));
+
+        assertThat(plan(file(2, 0644, 5)).outcome).isEqualTo(Outcome.NAME_IN_USE);
+    }
+
     private void log(String text) throws IOException {
         replay.apply(new ChangelogEntry(version++, text));
     }
