@@ -19,14 +19,15 @@ import org.mfsha.moosefs.undelete.Undelete;
 import org.mfsha.moosefs.wire.RootSession;
 import org.mfsha.moosefs.wire.Route;
 import org.mfsha.node.archive.Timestamps;
+import org.mfsha.node.archive.TrialRestore;
 import org.mfsha.node.config.Config;
 import org.mfsha.node.config.ConfigException;
 import org.mfsha.node.config.ConfigReader;
 import org.mfsha.node.config.SettingsFile;
 import org.mfsha.node.control.ExitStatus;
-import org.mfsha.node.installation.MemoryRequirement;
 import org.mfsha.node.storage.progress.Progress;
 import org.mfsha.node.workers.Failures;
+import org.mfsha.node.workers.Workers;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -79,7 +80,7 @@ final class UndeleteCommand extends AgentCommand {
         try (ExclusiveSession exclusive = connect(config);
                 ProgressBar bar = ProgressBar.start(
                         spec.commandLine(), () -> restore.format().or(stage::format))) {
-            exclusive.cleanUpOnSignal(ArchivedHistory.workDirectory(config.masterFiles()));
+            Runtime.getRuntime().addShutdownHook(Workers.unstarted("shutdown", exclusive::abandon));
             plan = plan(config, exclusive.session(), source, destination, seconds);
             if (!json) {
                 new UndeleteReport(plan.removals(), plan::items, bar::println).printPlan();
@@ -138,13 +139,7 @@ final class UndeleteCommand extends AgentCommand {
 
     private Undelete plan(
             Config config, RootSession session, TreePath source, TreePath destination, Optional<Long> seconds)
-            throws CommandException, IOException {
-        var memory = MemoryRequirement.forSize(session.masterMemoryBytes(), Path.of("/proc"));
-        if (!memory.isMet()) {
-            throw new IOException("loading the earlier metadata needs about " + (memory.neededBytes() >> 20)
-                    + " MiB of memory, but only " + (memory.availableBytes() >> 20)
-                    + " MiB are available on this host; free some, or use another candidate");
-        }
+            throws CommandException {
         return CurrentHistory.read(agent, view -> {
             if (view.whyNotCurrent().isPresent()) {
                 throw new IOException("this host lacks the latest changes: "
@@ -153,7 +148,12 @@ final class UndeleteCommand extends AgentCommand {
             if (view.timeline().branch().metadataId() != session.metadataId()) {
                 throw new IOException("this host's archive belongs to another file system than mfsmaster serves");
             }
-            try (var history = new ArchivedHistory(view.timeline(), config.masterFiles(), restore)) {
+            try (TrialRestore trial = TrialRestore.open(config.masterFiles(), "undelete")) {
+                Optional<String> obstacle = trial.obstacle(view.catalogue());
+                if (obstacle.isPresent()) {
+                    throw new IOException("cannot load the earlier metadata on this host: " + obstacle.get());
+                }
+                var history = new ArchivedHistory(view.timeline(), trial, restore);
                 Optional<Long> version =
                         seconds.isPresent() ? Optional.of(history.versionAt(seconds.get())) : Optional.empty();
                 long maxBytes =

@@ -1,37 +1,30 @@
 package org.mfsha.cli.undelete;
 
 import java.io.IOException;
-import java.nio.file.Path;
+import java.util.Set;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.undelete.History;
-import org.mfsha.node.archive.Restorer;
 import org.mfsha.node.archive.Timeline;
 import org.mfsha.node.archive.Timestamps;
-import org.mfsha.node.config.MasterFiles;
-import org.mfsha.node.storage.FileTrees;
+import org.mfsha.node.archive.TrialRestore;
 import org.mfsha.node.storage.progress.Progress;
 
-/** Provides the newest range of a timeline. Closing it deletes the metadata that it has restored. Not thread-safe. */
-public final class ArchivedHistory implements History, AutoCloseable {
+/** Provides the newest range of a timeline. Not thread-safe. */
+public final class ArchivedHistory implements History {
     private final Timeline timeline;
     private final Timeline.RestorableRange range;
-    private final Restorer restorer;
-    private final Path workDirectory;
+    private final TrialRestore trial;
+    private final Progress progress;
 
     /** @throws IOException if nothing can be restored from the timeline */
-    public ArchivedHistory(Timeline timeline, MasterFiles master, Progress progress) throws IOException {
+    public ArchivedHistory(Timeline timeline, TrialRestore trial, Progress progress) throws IOException {
         if (timeline.checkpoints().isEmpty()) {
             throw timeline.notRestorable("the removed tree");
         }
         this.timeline = timeline;
         this.range = timeline.restorableRanges().getLast();
-        this.restorer = new Restorer(master, _ -> {}, progress);
-        this.workDirectory = workDirectory(master);
-    }
-
-    /** Returns the directory that holds the earlier metadata. */
-    public static Path workDirectory(MasterFiles master) {
-        return master.dataPath().resolve("run/undelete");
+        this.trial = trial;
+        this.progress = progress;
     }
 
     /**
@@ -69,11 +62,6 @@ public final class ArchivedHistory implements History, AutoCloseable {
 
     @Override
     public MetadataFile metadataAt(long version) throws IOException, InterruptedException {
-        return restorer.restoreInDataPath(timeline, _ -> version, workDirectory);
-    }
-
-    @Override
-    public void close() throws IOException {
-        FileTrees.delete(workDirectory);
+        return trial.restore(timeline, version, Set.of(), progress);
     }
 }

@@ -1,7 +1,6 @@
 package org.mfsha.cli.undelete;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +12,6 @@ import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.RootSession;
 import org.mfsha.moosefs.wire.Route;
 import org.mfsha.moosefs.wire.SessionList;
-import org.mfsha.node.storage.FileTrees;
 import org.mfsha.node.workers.Workers;
 
 /**
@@ -92,18 +90,13 @@ public final class ExclusiveSession implements AutoCloseable {
         return session;
     }
 
-    /** Arranges that an exit on a signal deletes a directory and ends the session, unless that is closed by then. */
-    public void cleanUpOnSignal(Path workDirectory) {
-        Runtime.getRuntime().addShutdownHook(Workers.unstarted("shutdown", () -> {
-            try {
-                if (!keepAlive.isShutdown()) {
-                    FileTrees.delete(workDirectory);
-                    session.abandon();
-                }
-            } catch (IOException _) {
-                // The next command removes both.
-            }
-        }));
+    /** Ends the session without waiting, for an exit on a signal. Thread-safe. */
+    public void abandon() {
+        try {
+            session.abandon();
+        } catch (IOException _) {
+            // The session is closed already, or the next command removes it.
+        }
     }
 
     @Override

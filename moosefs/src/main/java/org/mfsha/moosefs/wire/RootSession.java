@@ -134,14 +134,6 @@ public final class RootSession implements AutoCloseable {
         return privileged;
     }
 
-    /** Returns the resident size of mfsmaster in bytes (matoclserv.c, matoclserv_info). */
-    public long masterMemoryBytes() throws IOException {
-        channel.send(Packet.empty(Packet.INFO));
-        PayloadReader in = reply(Packet.INFO);
-        in.skip(4); // version
-        return in.i64();
-    }
-
     /** Executes one request. */
     public InodeReply execute(InodeRequest request) throws IOException {
         return execute(List.of(request)).getFirst();

@@ -19,12 +19,8 @@ public record MemoryRequirement(long neededBytes, long availableBytes) {
      * @param proc the mount point of procfs, normally {@code /proc}
      */
     public static MemoryRequirement forSecondMaster(long pid, Path proc) throws IOException {
-        return forSize(ProcMemory.ofProcess(proc, pid, "VmRSS:"), proc);
-    }
-
-    /** Computes the estimate from the resident size of an mfsmaster, which may run on another host. */
-    public static MemoryRequirement forSize(long residentBytes, Path proc) throws IOException {
-        return new MemoryRequirement(residentBytes * 6 / 5 + MARGIN_BYTES, available(proc));
+        long resident = ProcMemory.ofProcess(proc, pid, "VmRSS:");
+        return new MemoryRequirement(resident * 6 / 5 + MARGIN_BYTES, available(proc));
     }
 
     /** Returns the currently available memory, in bytes. */
