@@ -73,7 +73,7 @@ public final class Recovery implements AutoCloseable {
     /**
      * For this long after its start, MooseFS 4 refuses writes to chunks that lack a copy, because their chunkservers
      * may yet connect (chunks.c, chunk_univ_multi_modify). The proxy knows which ones to await, so the period is
-     * skipped if a chunkserver was lost with the previous leader.
+     * skipped if a chunkserver was lost with the previous leader, or before it.
      */
     private static final Duration STARTUP_PERIOD = Duration.ofSeconds(6);
 
@@ -201,8 +201,9 @@ public final class Recovery implements AutoCloseable {
         LoanChannel loans = interposer.openLoans();
         var pacing = new Pacing(
                 interposer::startRegistrationTurn, formerPeers.chunkservers().size());
-        if (formerPeers.awaitedChunkservers().size()
-                < formerPeers.chunkservers().size()) {
+        int connected = formerPeers.chunkservers().size();
+        int expected = Math.max(connected, chunkservers.all().size());
+        if (connected > 0 && formerPeers.awaitedChunkservers().size() < expected) {
             interposer.backdateStart(STARTUP_PERIOD);
         }
         return new Recovery(endpoint, connections, master, loans, formerPeers, chunkservers, pacing, config);

@@ -39,8 +39,13 @@ class EndedWriterLabTest extends LockedFilesTests {
 
     private FileChannel idle;
 
+    /** Every host gets a copy, so that the loss of any of them affects the chunk. */
     @BeforeEach
     void createFile() throws Exception {
+        String copies = cluster.lab().host("client1").moosefs().version().major() >= 4 ? "3CP" : "3";
+        assertThat(cluster.on(
+                        "client1", "mfssetsclass", copies, mounted("client1").toString()))
+                .returns(0, Commands.Result::exit);
         idle = FileChannel.open(image("client1"), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
         overwrite(idle, name);
     }
