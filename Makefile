@@ -22,7 +22,7 @@ MOOSEFS   ?= newest
 LAB        = scripts/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED \
              -Dmfsha.root="$(CURDIR)" -cp '$(HOME_DIR)/lib/*'
 
-.PHONY: unit check host debian lint sanitize fuzz docs readme release tools unit-tools
+.PHONY: client-deb unit check host debian lint sanitize fuzz docs readme release tools unit-tools
 .PHONY: help build deb packages containers demo demo-arm64 demo-debian11 test test-all bench apps search chaos wrong-reads soak replay simulate clean setup native FORCE
 
 help: ## List the available targets
@@ -141,6 +141,10 @@ deb: setup build $(DEB) ## Build a Debian package with its own Java runtime: bui
 packages: setup build ## Build the Debian package, an RPM for RHEL 9 and newer, and a tarball for any other Linux with systemd
 	@scripts/setup --packages
 	@packaging/build deb rpm tar
+	@packaging/client/build
+
+client-deb: ## Build the small package for clients, which needs no Java: build/packages/client/mfsha-client_*.deb
+	@packaging/client/build
 
 docs: ## Build a searchable site from the documentation: build/site/index.html
 	@scripts/setup --docs

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
 
 /** Boots a client that has a real mfsmount and no mfsha, before its master serves. */
 @RequiresLab
@@ -39,6 +40,13 @@ class ClientBootLabTest {
             systemctl enable --no-reload app
             """;
 
+    /** Makes the service fail unless it gets a lock, which it then keeps. */
+    private static final String LOCKING_SERVICE = """
+            sed -i 's|^ExecStart=.*|ExecStart=sh -c "exec 3<>/mnt/mfs/lock; flock -n 3 \\|\\| exit; sleep 1d \\&"|' \\
+                /etc/systemd/system/app.service
+            systemctl daemon-reload
+            """;
+
     @Test
     void serviceWaitsUntilTheMasterServes(@TempDir Path directory) throws Exception {
         try (Machine client = Machine.boot(directory)) {
@@ -63,6 +71,34 @@ class ClientBootLabTest {
             assertThat(state(client)).isEqualTo("active");
             assertThat(client.run("sh", "-ec", "mkdir /mnt/check; mfsmount /mnt/check >/dev/null 2>&1; ls /mnt/check"))
                     .isEqualTo("started");
+        }
+    }
+
+    @Test
+    void packageReleasesTheLockFromBeforeAPowerFailureBeforeTheServiceStarts(@TempDir Path directory) throws Exception {
+        Path root = Path.of(System.getProperty("mfsha.root"));
+        Path built = root.resolve(
+                Commands.run(root.resolve("packaging/client/build").toString()).strip());
+        try (Machine client = Machine.boot(directory)) {
+            Files.copy(built, client.file("/root/client.deb"));
+            client.run("dpkg", "--install", "/root/client.deb");
+            client.run("sh", "-ec", PREPARE + LOCKING_SERVICE);
+            client.run("systemctl", "start", "moosefs-master", "app");
+            Await.until(
+                    "the record of the mount",
+                    Hosts.TIMEOUT,
+                    () -> !client.run("ls", "/var/lib/mfsha-client").isBlank());
+            client.run("systemctl", "stop", "moosefs-master"); // It stands for a master on another host.
+            client.kill();
+            client.bootAfterShutdown();
+
+            client.run("systemctl", "start", "moosefs-master");
+            Await.until(
+                    "the service to start", Hosts.TIMEOUT, () -> state(client).matches("active|failed"));
+
+            assertThat(state(client))
+                    .as(client.run("journalctl", "--unit=mfsmaster-online"))
+                    .isEqualTo("active");
         }
     }
 
