@@ -13,6 +13,7 @@ import org.mfsha.node.config.Host;
 import org.mfsha.node.control.Api;
 import org.mfsha.node.control.ExitStatus;
 import org.mfsha.node.status.Disruption;
+import org.mfsha.node.status.Redundancy;
 import org.mfsha.node.status.Risk;
 import org.mfsha.node.status.RiskRule;
 import org.mfsha.node.status.Status;
@@ -48,6 +49,18 @@ final class StepDownCommand extends AgentCommand {
             description = "only the agent will be restarted, so a chunkserver on this host keeps running")
     private boolean agentOnly;
 
+    @Option(
+            names = "--if-redundant",
+            description = "also wait until the cluster can lose any one host; for unattended reboots")
+    private boolean ifRedundant;
+
+    @Option(
+            names = "--leader-delay",
+            paramLabel = "SECONDS",
+            description = "on the leader, first wait this long, so that nodes on which the command is started "
+                    + "at the same time restart first")
+    private int leaderDelaySeconds;
+
     /**
      * The status at the time when this node was allowed to restart, and what the cluster lacks during the restart, such
      * as a standby that can take over.
@@ -63,14 +76,16 @@ final class StepDownCommand extends AgentCommand {
     public Integer call() throws CommandException, ConfigException, InterruptedException {
         Config config = new ConfigReader().read(agent.configFile());
         requireStartable(config);
+        letOthersStart();
         var polling = new Polling(out(), WAIT_TIMEOUT);
-        Clearance clearance = awaitClearance(polling);
+        Clearance clearance = awaitClearance(polling, ifRedundant);
         if (clearance.needsSwitchover()) {
             agent.requireLoginAtOwnAddress();
             var request = new Api.Switchover(Optional.empty(), /* force= */ false, /* dryRun= */ false);
             out().println(agent.request(Api.SWITCHOVER, request, SWITCHOVER_TIMEOUT)
                     .message());
-            clearance = awaitClearance(polling); // The new leader has to grant the permit again.
+            // The new leader has to grant the permit again. This node need not become a standby first.
+            clearance = awaitClearance(polling, false);
         }
         if (clearance.needsSwitchover()) {
             throw new CommandException(ExitStatus.FAILED, "this node has become the leader again: repeat the command");
@@ -79,6 +94,21 @@ final class StepDownCommand extends AgentCommand {
         out().println(clearance.status().node() + " can now be restarted"
                 + (risks.isEmpty() ? " safely" : ". Until its agent runs again, " + Risk.describe(risks)));
         return ExitStatus.OK;
+    }
+
+    /** The leader gets no permit while another node asks for one, but it cannot know of a node that has yet to ask. */
+    private void letOthersStart() throws CommandException, InterruptedException {
+        if (leaderDelaySeconds > 0) {
+            Status status = agent.risks().status();
+            if (status.leader().equals(Optional.of(status.node()))) {
+                var polling = new Polling(out(), WAIT_TIMEOUT.plusSeconds(leaderDelaySeconds));
+                long start = System.nanoTime();
+                while (Duration.ofNanos(System.nanoTime() - start).toSeconds() < leaderDelaySeconds) {
+                    polling.pause(
+                            "waiting " + leaderDelaySeconds + " s, so that the other nodes restart before the leader");
+                }
+            }
+        }
     }
 
     /** Runs the check in this process, because after an upgrade the running agent is still the old version. */
@@ -93,7 +123,8 @@ final class StepDownCommand extends AgentCommand {
     }
 
     /** Polls until this node has the restart permit, and its restart causes no outage that was not accepted. */
-    private Clearance awaitClearance(Polling polling) throws CommandException, InterruptedException {
+    private Clearance awaitClearance(Polling polling, boolean needsRedundancy)
+            throws CommandException, InterruptedException {
         var request = new Api.Restart(Optional.of(outage.isAllowed()));
         int refusals = 0;
         while (true) {
@@ -103,6 +134,12 @@ final class StepDownCommand extends AgentCommand {
                 continue;
             }
             Clearance clearance = assess();
+            Optional<Redundancy> redundancy = clearance.status().redundancy();
+            if (needsRedundancy && redundancy.filter(Redundancy::canLoseHost).isEmpty()) {
+                polling.pause("waiting until the cluster can lose a host: "
+                        + redundancy.map(Redundancy::reason).orElse("unknown"));
+                continue;
+            }
             List<Risk> outages = outage.unaccepted(clearance.risks());
             if (outages.isEmpty()) {
                 return clearance;

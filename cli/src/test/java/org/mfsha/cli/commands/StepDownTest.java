@@ -13,7 +13,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -240,5 +242,37 @@ final class StepDownTest {
 
         assertThat(stepDown(status(HEALTHY))).isEqualTo(ExitStatus.FAILED);
         assertThat(err.toString()).contains("Revert the edit of mfsha.cfg");
+    }
+
+    @Test
+    void unattendedRestartWaitsUntilClusterCanLoseHost() throws Exception {
+        Iterator<Boolean> answers = List.of(false, true).iterator();
+        Supplier<Status> status = () -> RiskExamples.with(
+                status(HEALTHY), "redundancy", Map.of("canLoseHost", answers.next(), "reason", "m2 is loading"));
+
+        assertThat(stepDown(permitting(status), "--agent-only", "--if-redundant"))
+                .as(err.toString())
+                .isZero();
+
+        assertThat(out.toString()).startsWith("waiting until the cluster can lose a host: m2 is loading");
+        assertThat(answers.hasNext()).isFalse();
+    }
+
+    @Test
+    void onlyLeaderDelaysItsRequestForPermit() throws Exception {
+        assertThat(stepDown(permitting(() -> status(HEALTHY)), "--agent-only", "--leader-delay", "3600"))
+                .isZero();
+
+        long start = System.nanoTime();
+        var asked = new AtomicLong();
+        var operations = new OperationTable()
+                .add(Api.STATUS, (_, _) -> status("m1 standby hot, m2 standby hot, w1 leader"))
+                .add(Api.RESTART_PERMIT, (_, _) -> {
+                    asked.set(System.nanoTime());
+                    throw new OperationException("refused");
+                });
+
+        assertThat(stepDown(operations, "--leader-delay", "2")).isEqualTo(ExitStatus.FAILED);
+        assertThat(Duration.ofNanos(asked.get() - start)).isGreaterThanOrEqualTo(Duration.ofSeconds(2));
     }
 }
