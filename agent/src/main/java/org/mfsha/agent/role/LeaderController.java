@@ -24,6 +24,7 @@ import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.SyncStandbys;
 import org.mfsha.linux.BootClock;
+import org.mfsha.node.storage.FinalDrain;
 import org.mfsha.node.workers.Failures;
 
 /**
@@ -44,6 +45,9 @@ public final class LeaderController {
      */
     public static final Duration SAVE_TIMEOUT = Duration.ofMinutes(15);
 
+    /** Longer than a drain and the reading of the reservations, which have their own limits. */
+    private static final Duration FINAL_DRAIN_TIMEOUT = Duration.ofSeconds(5);
+
     private final ReplicaLifecycle lifecycle;
     private final ReplicaThread thread;
     private final StandbyController standbyController;
@@ -51,6 +55,7 @@ public final class LeaderController {
     private final EventQueue events;
     private final ReservationTransfer reservations;
     private final MasterLease lease;
+    private volatile Optional<FinalDrain> lastDrain = Optional.empty();
 
     LeaderController(
             ReplicaLifecycle lifecycle,
@@ -134,7 +139,7 @@ public final class LeaderController {
                         lifecycle.state().ifServing().orElseThrow(() -> new IOException("this node is not serving"));
                 Position end = master.drain(requestedNanos, replayedBy);
                 if (isFinal) {
-                    reservations.offer(master);
+                    completeDrain(master, end);
                 }
                 events.selfChanged();
                 events.post(new Event.Drained(epoch, end));
@@ -142,6 +147,37 @@ public final class LeaderController {
                 events.post(new Event.DrainFailed(epoch, Failures.message(e)));
             }
         });
+    }
+
+    private void completeDrain(ActiveMaster master, Position end) {
+        reservations.offer(master);
+        lastDrain = Optional.of(FinalDrain.of(end, reservations.offered(end.epoch())));
+    }
+
+    /**
+     * Performs the final drain, and kills mfsmaster. Blocks for a few seconds at most. The core is not informed, so
+     * the caller must shut the agent down afterwards.
+     *
+     * @throws IOException if the drain has failed; mfsmaster is killed nevertheless
+     */
+    public void drainAndStop() throws IOException, InterruptedException {
+        long requestedNanos = BootClock.nanos();
+        try {
+            thread.call(FINAL_DRAIN_TIMEOUT, () -> {
+                var master =
+                        lifecycle.state().ifServing().orElseThrow(() -> new IOException("this node is not serving"));
+                completeDrain(master, master.drain(requestedNanos, Optional.empty()));
+                lease.killNow(); // On this thread, so that no queued action can unblock the clients first.
+                return master;
+            });
+        } finally {
+            lease.killNow();
+        }
+    }
+
+    /** Returns this agent's latest final drain, whether for a switchover or by {@link #drainAndStop}. */
+    public Optional<FinalDrain> lastDrain() {
+        return lastDrain;
     }
 
     /** Unblocks the clients after a switchover was cancelled. */

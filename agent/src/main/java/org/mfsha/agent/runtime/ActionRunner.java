@@ -88,7 +88,12 @@ final class ActionRunner {
             case Action.StartServing(Lineage lineage, long until, boolean complete) ->
                 onReplica(replica -> replica.takeover()
                         .start(new TakeoverRequest(
-                                lineage, until, complete, takeoverTimer.startedAtMillis(), takeoverTimer.phases())));
+                                        lineage,
+                                        until,
+                                        complete,
+                                        takeoverTimer.startedAtMillis(),
+                                        takeoverTimer.phases())
+                                .withEvidenceOfDrain(replica.drains().latest())));
             case Action.ExtendLease(long until) ->
                 onLeader(leader -> leader.lease().extendLease(until));
             case Action.ShortenLease(long epoch, long serial, long until) ->

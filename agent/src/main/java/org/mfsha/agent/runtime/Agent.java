@@ -110,11 +110,13 @@ public final class Agent implements AutoCloseable {
     final RequestService requests;
     final StartMonitor nextStart;
     final HeapTrimmer heapTrimmer = HeapTrimmer.ofThisProcess();
+    private final OrderlyStop stop;
     private final TaskTable tasks;
     private Optional<ControlServer> control = Optional.empty();
     final ScheduledExecutorService timer = Workers.scheduler("timer");
 
-    private Agent(Config config, KeyRing keys, InstanceLock lock) throws IOException, InterruptedException {
+    private Agent(Config config, KeyRing keys, InstanceLock lock, Runnable exit)
+            throws IOException, InterruptedException {
         this.config = config;
         this.lock = lock;
         Path dataPath = config.local().dataPath();
@@ -221,6 +223,8 @@ public final class Agent implements AutoCloseable {
         this.operations = new AgentOperations(config, cluster, node, status, readiness.settings());
         operations.addRouted(pauses, peerFilter, dispatcher.nonMembers(), dispatcher.voters(), incarnations);
         this.localMounts = operations.addMountOperations(connections);
+        this.stop = new OrderlyStop(cluster.state(), network, replica, exit);
+        operations.addShutdown(stop::stopWithSite);
         this.requests = new RequestService(network, requestHandlers());
         this.nextStart = new StartMonitor(config.source().file());
         members.setListener(this::membersChanged);
@@ -235,7 +239,14 @@ public final class Agent implements AutoCloseable {
                 .add(Requests.PROBE_HOST, HostProbe::probe);
         if (node.candidate().isPresent()) {
             handlers.addStreaming(Requests.OPERATION, operations.router()::executeForwarded);
+            handlers.add(Requests.STOP_WITH_SITE, request -> {
+                if (!request.dryRun()) {
+                    stop.stopWithSite();
+                }
+                return Requests.EMPTY;
+            });
         }
+        operations.addHandlers(handlers);
         node.addHandlers(handlers);
         return handlers;
     }
@@ -243,14 +254,15 @@ public final class Agent implements AutoCloseable {
     /**
      * Starts the agent.
      *
+     * @param exit closes the agent and ends the process, for {@code mfsha shutdown}
      * @throws IOException if it cannot start; the message states the cause and the remedy
      */
-    public static Agent start(Config config) throws IOException, InterruptedException {
+    public static Agent start(Config config, Runnable exit) throws IOException, InterruptedException {
         InstanceLock lock = InstanceLock.acquire(config.local().dataPath());
         try {
             var keys = new KeyRing(KeyFile.read(config.local().keyFile()));
             PendingAdoption.of(config).keepAddresses(ImportPermit.of(config));
-            var agent = new Agent(config, keys, lock);
+            var agent = new Agent(config, keys, lock, exit);
             agent.run();
             return agent;
         } catch (KeyException e) {
@@ -408,7 +420,7 @@ public final class Agent implements AutoCloseable {
     }
 
     /** Hands the leadership over, unless {@code mfsha leave --master} is stopping this agent. */
-    void endLeadership() {
+    void endLeadership() throws InterruptedException {
         Runnable extendTimeout = () -> systemd.extendTimeout(LeaderController.SAVE_TIMEOUT.plusMinutes(1));
         if (!node.candidate()
                 .map(local -> local.stopForPlainMaster(extendTimeout))
@@ -417,13 +429,19 @@ public final class Agent implements AutoCloseable {
         }
     }
 
-    private void handOver() {
+    private void handOver() throws InterruptedException {
         // This is checked before the switchover, because the successor's first list of connections is incomplete.
         boolean hasChunkserver =
                 LocalChunkserver.exists(connections, config.master().ports().chunkservers());
-        operations.resignBeforeShutdown();
+        boolean external = config.cluster().isExternal();
+        if (!external) {
+            node.onStopping();
+            timer.execute(heartbeats::send);
+        }
+        Workers.Task resign = external ? operations::demote : () -> stop.run(operations::handOver);
+        resign.run();
         if (hasChunkserver && LocalChunkserver.awaitDispensable(cluster.view(), status::collect)) {
-            operations.resignBeforeShutdown(); // This node may have been elected meanwhile.
+            resign.run(); // The other nodes' roles may have changed meanwhile.
         }
     }
 }

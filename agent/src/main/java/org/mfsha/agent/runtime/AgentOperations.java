@@ -14,6 +14,8 @@ import org.mfsha.agent.cluster.PeerFilter;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.leader.ReplayBarrier;
+import org.mfsha.agent.network.requests.RequestHandlers;
+import org.mfsha.agent.network.requests.Requests;
 import org.mfsha.agent.operations.CrashMasterOperation;
 import org.mfsha.agent.operations.FailoverManagerOperations;
 import org.mfsha.agent.operations.FinishKeyRotationOperation;
@@ -27,7 +29,9 @@ import org.mfsha.agent.operations.ReloadOperation;
 import org.mfsha.agent.operations.RestartPermitOperation;
 import org.mfsha.agent.operations.RestartPermits;
 import org.mfsha.agent.operations.ResumeOperation;
+import org.mfsha.agent.operations.SetOperation;
 import org.mfsha.agent.operations.SettingsOperation;
+import org.mfsha.agent.operations.ShutdownOperation;
 import org.mfsha.agent.operations.SwitchoverOperation;
 import org.mfsha.agent.operations.VerifyOperation;
 import org.mfsha.agent.operations.mounts.LocalMounts;
@@ -53,7 +57,7 @@ final class AgentOperations {
     private static final Logger LOG = System.getLogger(AgentOperations.class.getName());
 
     private final NodeId self;
-    private final boolean externalElection;
+
     private final Cluster cluster;
     private final Optional<Candidate> candidate;
     private final StatusCollector status;
@@ -62,6 +66,7 @@ final class AgentOperations {
     private final SwitchoverOperation switchover;
     private final FailoverManagerOperations failoverManager;
     private final ReloadOperation reload;
+    private final SetOperation set;
     private final SettingsOperation settings;
     private final RestartPermits permits;
 
@@ -72,7 +77,7 @@ final class AgentOperations {
      */
     AgentOperations(Config config, Cluster cluster, LocalNode node, StatusCollector status, SettingsSync settingsSync) {
         this.self = new NodeId(config.cluster().self().name());
-        this.externalElection = config.cluster().isExternal();
+
         this.cluster = cluster;
         this.candidate = node.candidate();
         this.status = status;
@@ -95,6 +100,7 @@ final class AgentOperations {
                 Duration.ofMillis(promotionMillis));
         this.reload =
                 new ReloadOperation(cluster.members()::config, cluster.network().keys(), settingsSync);
+        this.set = new SetOperation(cluster.members()::config, cluster.network(), reload);
         this.settings = new SettingsOperation(cluster.members()::config);
         this.permits = new RestartPermits(cluster.members()::cluster, cluster.peers());
 
@@ -113,6 +119,7 @@ final class AgentOperations {
         });
 
         table.add(Api.RELOAD, reload);
+        table.add(Api.SET, set);
         table.add(
                 Api.FINISH_KEY_ROTATION,
                 new FinishKeyRotationOperation(
@@ -174,6 +181,17 @@ final class AgentOperations {
         router.add(Api.SETTINGS, settings);
     }
 
+    /** Adds {@code mfsha shutdown}, which runs the given action to stop the leader's agent. */
+    void addShutdown(Runnable stopAgent) {
+        router.add(
+                Api.SHUTDOWN,
+                new ShutdownOperation(
+                        cluster.state(),
+                        cluster.network(),
+                        () -> candidate.flatMap(local -> local.replica.leader().sessions()),
+                        stopAgent));
+    }
+
     /** Adds the operations that release the locks of ended mounts, and returns the task for those of this host. */
     LocalMounts addMountOperations(KnownConnections connections) throws IOException {
         LocalMounts mounts = new MountOperations(
@@ -184,6 +202,11 @@ final class AgentOperations {
                 .newLocalMounts(connections);
         table.add(Api.FORMER_MOUNTS, (_, _) -> mounts.former());
         return mounts;
+    }
+
+    /** Adds the handlers through which operations on other nodes reach every node. */
+    void addHandlers(RequestHandlers handlers) {
+        handlers.add(Requests.CHANGE_SETTING, set::changeHere);
     }
 
     /** Returns the operations of the control socket. */
@@ -235,22 +258,16 @@ final class AgentOperations {
         reload.onSignal();
     }
 
-    /**
-     * Gives up the leadership during an orderly shutdown, so that clients do not have to wait for the lease to expire.
-     */
-    void resignBeforeShutdown() {
+    /** Attempts a switchover before the agent exits, so that clients do not have to wait for the lease to expire. */
+    void handOver() throws InterruptedException {
+        var _ = switchover.switchOverBeforeShutdown();
+    }
+
+    /** Stops serving before the agent exits, with external election. */
+    void demote() {
         try {
-            if (externalElection) {
-                failoverManager.demoteBeforeShutdown();
-            } else if (cluster.view().get().leading().isPresent() && !switchover.switchOverBeforeShutdown()) {
-                LOG.log(
-                        Level.WARNING,
-                        cluster.view().isPaused()
-                                ? "shutting down during a pause: mfsmaster stops too, and no node will take "
-                                        + "over until this agent starts again"
-                                : "shutting down without a new leader: no standby could take over");
-            }
-        } catch (OperationException | InterruptedException e) {
+            failoverManager.demoteBeforeShutdown();
+        } catch (OperationException e) {
             LOG.log(Level.WARNING, "shutting down although mfsmaster may still be serving: {0}", e.getMessage());
         }
     }

@@ -184,6 +184,7 @@ final class Candidate implements LocalNode, FailoverOperation.Replica {
     private List<Condition> conditions() {
         List<Condition> found = new ArrayList<>(virtualIpMonitor.conditions());
         Reason.DISSOLVED.addTo(found, dissolution.blocker());
+        Reason.STOPPING.addTo(found, heartbeat.stopping());
         Reason.MAINTENANCE.addTo(found, maintenance.blocker());
         Reason.ISOLATED.addTo(found, cluster.network().isolationReason());
         takeoverCheck.condition().ifPresent(found::add);
@@ -209,6 +210,10 @@ final class Candidate implements LocalNode, FailoverOperation.Replica {
         var pathResponder = new ClientPathResponder(cluster.members(), virtualIp.endpoint(), virtualIp.standbyPorts());
         handlers.addStreaming(Requests.PROBE_CLIENT_PATH, (_, replies) -> pathResponder.respondToProbe(replies))
                 .addStreaming(Requests.FETCH_CHARTS, charts::send);
+        handlers.add(Requests.STORE_DRAIN, drain -> {
+            replica.drains().store(drain);
+            return Requests.EMPTY;
+        });
         replica.addHandlers(handlers);
         copies.addHandlers(handlers, cluster.failed());
         configSync.addHandlers(handlers);
@@ -234,6 +239,12 @@ final class Candidate implements LocalNode, FailoverOperation.Replica {
     @Override
     public ReadinessMonitor.Results checks() {
         return readiness.results(Optional.of(configSync), virtualIpMonitor.hardwareAddresses());
+    }
+
+    @Override
+    public void onStopping() {
+        heartbeat.onStopping();
+        cluster.events().selfChanged();
     }
 
     /** Reports to the core whether this host has the virtual IP. */

@@ -66,7 +66,8 @@ public final class DaemonProcess implements Daemon {
         }
         SharedThreads.start();
         checkHost(config);
-        return Agent.start(config);
+        // The unit does not restart an agent that has exited with this status.
+        return Agent.start(config, () -> Runtime.getRuntime().exit(0));
     }
 
     /** Fails if the kernel of a candidate lacks a required feature, and logs the other findings about the host. */

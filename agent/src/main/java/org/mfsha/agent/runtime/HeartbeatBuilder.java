@@ -34,6 +34,7 @@ final class HeartbeatBuilder {
     private final Supplier<Optional<String>> dissolved;
     private final String self;
     private final MasterPorts ports;
+    private volatile Optional<String> stopping = Optional.empty();
 
     /** This node's status, and the description of its {@link PeerStatus#notReadyId} for the report. */
     record State(PeerStatus status, String notReadyReason) {}
@@ -66,6 +67,15 @@ final class HeartbeatBuilder {
         this.dissolved = dissolved;
     }
 
+    void onStopping() {
+        stopping = Optional.of("its agent is stopping");
+    }
+
+    /** Returns the reason not to take over that {@link #onStopping} has set. */
+    Optional<String> stopping() {
+        return stopping;
+    }
+
     State build() {
         Coordinator.View current = view.get();
         long now = BootClock.nanos();
@@ -88,6 +98,7 @@ final class HeartbeatBuilder {
                 && current.localStatus().hot()
                 && settled
                 && ineligible.isEmpty()
+                && stopping.isEmpty()
                 && dissolved.get().isEmpty();
         List<Condition> blockers = blockers(maintenanceReason, ineligible);
         if (mayTakeOver && !hot && blockers.isEmpty() && current.leading().isEmpty()) {
@@ -121,6 +132,7 @@ final class HeartbeatBuilder {
     private List<Condition> blockers(Optional<String> maintenanceReason, Optional<String> ineligible) {
         List<Condition> found = new ArrayList<>();
         Reason.DISSOLVED.addTo(found, dissolved.get());
+        Reason.STOPPING.addTo(found, stopping);
         if (!found.isEmpty()) {
             return found; // No other reason is listed, because its remedy would mislead the operator.
         }

@@ -17,4 +17,7 @@ sealed interface LocalNode permits Candidate, Witness {
 
     /** Returns the results of this node's readiness checks. */
     ReadinessMonitor.Results checks();
+
+    /** Announces in all further heartbeats that this agent is stopping, and keeps it from becoming the leader. */
+    void onStopping();
 }

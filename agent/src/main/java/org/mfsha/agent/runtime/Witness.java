@@ -46,4 +46,9 @@ final class Witness implements LocalNode {
     public ReadinessMonitor.Results checks() {
         return readiness.results(Optional.empty(), List.of());
     }
+
+    @Override
+    public void onStopping() {
+        heartbeat.onStopping();
+    }
 }

@@ -78,8 +78,11 @@ public final class ReservationTransfer {
         return current.epoch == epoch ? current.reservations : AppendReservations.UNKNOWN;
     }
 
-    /** Starts to fetch the previous master's reservations, which only a switchover provides. */
+    /** Starts to fetch the previous master's reservations, which a switchover or a planned stop provides. */
     public Future<AppendReservations> fetch(TakeoverRequest request) {
+        if (request.plannedStop().isPresent()) {
+            return CompletableFuture.completedFuture(request.plannedStop().get().reservations());
+        }
         Optional<EpochRecord> previous = request.lineage().beforeLatestLog().last();
         if (previous.isEmpty() || request.reason() != EpochRecord.Reason.SWITCHOVER) {
             return CompletableFuture.completedFuture(AppendReservations.UNKNOWN);

@@ -25,6 +25,7 @@ import org.mfsha.node.config.ClusterConfig;
 import org.mfsha.node.status.RecordJson;
 import org.mfsha.node.status.RecoveryRecord;
 import org.mfsha.node.status.TakeoverRecord;
+import org.mfsha.node.storage.FinalDrain;
 import org.mfsha.node.storage.KnownChunkservers;
 
 /**
@@ -35,11 +36,20 @@ import org.mfsha.node.storage.KnownChunkservers;
  * @param hasAllAcked whether this node is guaranteed to have every entry that was acknowledged to clients
  * @param startedAtMillis the start of the campaign, in Unix milliseconds
  * @param phases the timer, which already contains the phases of the election
+ * @param plannedStop present if the previous leader has stopped on request, and this node has all that it acknowledged
  */
 public record TakeoverRequest(
-        Lineage lineage, long leaseUntilNanos, boolean hasAllAcked, long startedAtMillis, PhaseTimer phases) {
+        Lineage lineage,
+        long leaseUntilNanos,
+        boolean hasAllAcked,
+        long startedAtMillis,
+        PhaseTimer phases,
+        Optional<FinalDrain> plannedStop) {
     /** The reason in the takeover history for an epoch that started with the adoption of an unmanaged mfsmaster. */
     private static final String ADOPTION = "adoption";
+
+    /** The reason of a takeover from a leader that was stopped on request, without a successor. */
+    private static final String PLANNED_STOP = "planned-stop";
 
     private static final String IDS_AT_RISK = "the inode numbers of lost files may be reused: remount the "
             + "clients that could still reach the previous leader";
@@ -93,6 +103,12 @@ public record TakeoverRequest(
         hasAllAcked = hasAllAcked && !isRollback(lineage);
     }
 
+    /** Creates a request without evidence of a planned stop. */
+    public TakeoverRequest(
+            Lineage lineage, long leaseUntilNanos, boolean hasAllAcked, long startedAtMillis, PhaseTimer phases) {
+        this(lineage, leaseUntilNanos, hasAllAcked, startedAtMillis, phases, Optional.empty());
+    }
+
     private static boolean isRollback(Lineage lineage) {
         return RollbackVersion.matches(lineage.firstVersionOf(lineage.epoch()));
     }
@@ -105,10 +121,23 @@ public record TakeoverRequest(
      * @param finalPositionOf returns the position at which a node last shut down as the leader, if that is known
      */
     public TakeoverRequest withEvidenceOfShutdown(Function<String, Optional<Position>> finalPositionOf) {
-        var inherited = new Position(lineage.beforeLatestLog().epoch(), lineage.firstVersionOf(epoch()));
+        return withEvidenceOfDrain(previousLeader()
+                .flatMap(finalPositionOf)
+                .filter(inherited()::equals)
+                .map(end -> new FinalDrain(end, Set.of())));
+    }
+
+    /** Returns a copy with {@link #plannedStop} and {@link #hasAllAcked} set if the log covers the drain. */
+    public TakeoverRequest withEvidenceOfDrain(Optional<FinalDrain> drain) {
         boolean isComplete = reason() == EpochRecord.Reason.LEASE_LOST
-                && previousLeader().flatMap(finalPositionOf).equals(Optional.of(inherited));
-        return isComplete ? new TakeoverRequest(lineage, leaseUntilNanos, true, startedAtMillis, phases) : this;
+                && drain.filter(known -> known.isCoveredBy(inherited())).isPresent();
+        return isComplete && plannedStop.isEmpty() && !isRollback(lineage)
+                ? new TakeoverRequest(lineage, leaseUntilNanos, true, startedAtMillis, phases, drain)
+                : this;
+    }
+
+    private Position inherited() {
+        return new Position(lineage.beforeLatestLog().epoch(), lineage.firstVersionOf(epoch()));
     }
 
     /** Returns the epoch to serve in. */
@@ -223,6 +252,9 @@ public record TakeoverRequest(
     private String reasonLabel(boolean coldStart) {
         if (isRollback(lineage)) {
             return TakeoverRecord.ROLLBACK;
+        }
+        if (plannedStop.isPresent()) {
+            return PLANNED_STOP;
         }
         return coldStart && reason() == EpochRecord.Reason.LEASE_LOST
                 ? TakeoverRecord.COLD_START

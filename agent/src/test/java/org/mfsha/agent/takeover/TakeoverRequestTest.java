@@ -20,7 +20,9 @@ import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.node.status.RecoveryRecord;
 import org.mfsha.node.status.StatusExamples;
+import org.mfsha.node.status.TakeoverRecord;
 import org.mfsha.node.status.TakeoverRecords;
+import org.mfsha.node.storage.FinalDrain;
 
 final class TakeoverRequestTest {
     /** Node a started epoch 5 at version 100, and its last heartbeat has version 9000. */
@@ -133,5 +135,30 @@ final class TakeoverRequestTest {
                 .withEvidenceOfShutdown(leader -> Optional.ofNullable(shutdowns.get(leader)));
 
         assertThat(request.hasAllAcked()).as(name).isEqualTo(expected);
+    }
+
+    /** Node a started epoch 5, and node b takes over with the entries before version 9000. */
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "whole log,                  5, 9000, LEASE_LOST, planned-stop",
+        "entries after the drain,    5, 8999, LEASE_LOST, planned-stop",
+        "power failure took entries, 5, 9001, LEASE_LOST, cold-start",
+        "drain of earlier epoch,     4, 9000, LEASE_LOST, cold-start",
+        "drain of later epoch,       6, 9000, LEASE_LOST, cold-start",
+        "forced takeover,            5, 9000, FORCED,     forced"
+    })
+    void drainProvesPlannedStopOnlyIfTheInheritedLogCoversIt(
+            String name, long epoch, long version, Reason reason, String expected) {
+        var lineage = new Lineage(List.of(
+                new EpochRecord(5, new NodeId("a"), 100, Reason.LEASE_LOST),
+                new EpochRecord(7, new NodeId("b"), 9000, reason)));
+        var drain = new FinalDrain(new Position(epoch, version), Set.of(3L));
+
+        TakeoverRecord takeover = new TakeoverRequest(lineage, 0, false, 0, new PhaseTimer())
+                .withEvidenceOfDrain(Optional.of(drain))
+                .toRecord(Optional.empty(), Instant.EPOCH, true, 0, true);
+
+        assertThat(takeover.reason()).as(name).isEqualTo(expected);
+        assertThat(takeover.hasAllAcked()).as(name).isEqualTo(expected.equals("planned-stop"));
     }
 }

@@ -23,7 +23,9 @@ import picocli.CommandLine.Option;
             "Takeover reasons: first-start (the cluster started for the first time); adoption "
                             + "(mfsha replaced an unmanaged mfsmaster); lease-lost (the leader became unreachable); "
                             + "master-lost (the leader's mfsmaster exited or stopped responding); cold-start (the "
-                            + "new leader's host had lost power or crashed); switchover (a planned change of "
+                            + "new leader's host had lost power or crashed); planned-stop (the leader was stopped "
+                            + "without a successor, for example by `mfsha shutdown`); "
+                            + "switchover (a planned change of "
                             + "leader); forced (an operator ran `mfsha failover`); rollback (an operator ran `mfsha "
                             + "rollback`).",
                     ""

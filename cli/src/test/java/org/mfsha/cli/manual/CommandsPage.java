@@ -86,6 +86,7 @@ public final class CommandsPage {
                 .item("DATA_PATH/metaloggers", "the metaloggers' connections, which the next leader resets")
                 .item("DATA_PATH/last-served", "when a leader last served, which shortens the recovery after a restart")
                 .item("DATA_PATH/final-position", "the end of the changelog when the agent last stopped as the leader")
+                .item("DATA_PATH/final-drain", "the evidence of the last planned stop of a leader")
                 .item("/etc/mfs/mfsha.awaiting-adoption", "lets a plain mfsmaster start until `mfsha adopt`")
                 .item("DATA_PATH/setup-changes", "the changes of the setup that `mfsha leave` undoes")
                 .item("DATA_PATH/import-permit", "exists from `mfsha init` until the cluster has had a leader")

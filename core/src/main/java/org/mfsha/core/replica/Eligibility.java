@@ -29,6 +29,8 @@ public final class Eligibility {
     public enum Reason {
         /** Another node is replacing the cluster with a plain mfsmaster, or has done so. */
         DISSOLVED(Kind.DANGER),
+        /** The agent has been asked to stop. */
+        STOPPING(Kind.OPERATOR),
         MAINTENANCE(Kind.OPERATOR),
         /** Only with external election, which has no quorum that would exclude a second leader. */
         RELEASE_INCOMPATIBLE(Kind.DANGER),

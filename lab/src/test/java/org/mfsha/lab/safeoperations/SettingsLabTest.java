@@ -121,4 +121,25 @@ class SettingsLabTest {
                 .content()
                 .contains("10.9.9.9");
     }
+
+    @Test
+    void setChangesKeyOnAllNodesOrOnNone() throws Exception {
+        List<String> nodes = List.of("m1", "m2", "w1");
+        mfsha("w1", 0, "set", "ARCHIVE_KEEP_DAYS=60");
+        mfsha(standby, 0, "set", "ARCHIVE_KEEP_DAYS=61", "--dry-run");
+        assertThat(mfsha(leader, 1, "set", "ARCHIVE_KEEP_DAYS=many")).contains("nothing was changed");
+        assertThat(mfsha(leader, 1, "set", "HOOKS_PATH=/tmp")).contains("cannot be changed while the agent is running");
+        for (String node : nodes) {
+            assertThat(mfsha(node, 0, "reload")).contains("no settings have changed");
+        }
+
+        cluster.stopAgent("w1");
+        assertThat(mfsha(leader, 1, "set", "ARCHIVE_KEEP_DAYS=62")).contains("nothing was changed", "w1");
+
+        for (String node : nodes) {
+            assertThat(Files.readAllLines(file(node)))
+                    .contains("ARCHIVE_KEEP_DAYS = 60")
+                    .noneMatch(line -> line.startsWith("HOOKS_PATH = /tmp"));
+        }
+    }
 }

@@ -17,6 +17,7 @@ import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.files.BoundedInput;
+import org.mfsha.moosefs.files.Printable;
 
 /**
  * Reads and validates {@code mfsha.cfg}. Holds no state other than the {@link Host} that it validates against.
@@ -85,8 +86,41 @@ public final class ConfigReader {
      * @throws ConfigException if the file is invalid, or if a setting has changed that requires a restart
      */
     public Config reload(Config running) throws ConfigException {
+        return reload(running, readText(running.source().file()));
+    }
+
+    /**
+     * Validates a new value for one key, as {@link #reload} would after an edit. Changes nothing. Another node may
+     * request this, so only the keys that can be reloaded are accepted, none of which names a program or a path.
+     *
+     * @param value empty to unset the key
+     * @throws ConfigException if the key or the value is refused, or if the file cannot be reloaded for another reason
+     */
+    public void validateEdit(Config running, String name, String value) throws ConfigException {
         Path file = running.source().file();
-        String text = readText(file);
+        Optional<Key<?>> key = Key.byName(name);
+        if (key.isEmpty()) {
+            String remedy = Key.closestTo(name)
+                    .map(similar -> "did you mean " + similar + "?")
+                    .orElse("see mfsha.cfg(5)");
+            throw new ConfigException(List.of(new ConfigProblem(file, 0, "unknown key " + Printable.of(name), remedy)));
+        }
+        if (!key.get().isReloadable()) {
+            throw new ConfigException(List.of(new ConfigProblem(
+                    file,
+                    0,
+                    name + " cannot be changed while the agent is running",
+                    "edit the file on each node, and restart its agent")));
+        }
+        if (!value.matches("[ -~]*")) {
+            throw new ConfigException(List.of(
+                    new ConfigProblem(file, 0, "the value of " + name + " is not printable ASCII", "correct it")));
+        }
+        var _ = reload(running, ConfigEditor.update(readText(file), Map.of(name, value)));
+    }
+
+    private Config reload(Config running, String text) throws ConfigException {
+        Path file = running.source().file();
         Config reloaded = read(file, text);
         Settings settings = new Settings(file, ConfigParser.parse(file, text, new ArrayList<>()), new ArrayList<>());
         List<Key<?>> fixed = Key.ALL.stream()
@@ -187,6 +221,16 @@ public final class ConfigReader {
     /** Returns whether {@code SYNCHRONOUS} is {@code strict}. Validates only that key. */
     public boolean readIsStrict(Path file) throws ConfigException {
         return readPart(file, Key.SYNCHRONOUS).value(Key.SYNCHRONOUS) == SynchronousStandbys.Mode.STRICT;
+    }
+
+    /** Returns whether a line with this key and value, in any accepted spelling, sets {@code SYNCHRONOUS = strict}. */
+    public static boolean selectsStrict(String name, String value) {
+        ConfigParser.Entry entry = ConfigParser.parse(ConfigSource.NO_FILE, name + " = " + value, new ArrayList<>())
+                .get(Key.SYNCHRONOUS);
+        return entry != null
+                && Key.SYNCHRONOUS
+                        .parse(entry.value(), (_, _) -> {})
+                        .equals(Optional.of(SynchronousStandbys.Mode.STRICT));
     }
 
     /** Returns the addresses in {@code VIRTUAL_IP}, skipping invalid ones. Validates no other key. */

@@ -46,6 +46,7 @@ public final class Api {
     public static final OperationType<Empty, NewClusterPreview> NEW_CLUSTER_PREVIEW =
             ofRecord("new-cluster-preview", Empty.class, NewClusterPreview.class);
     public static final OperationType<NewCluster, Outcome> NEW_CLUSTER = ofOutcome("new-cluster", NewCluster.class);
+    public static final OperationType<SetKey, KeySet> SET = ofRecord("set", SetKey.class, KeySet.class);
     public static final OperationType<Empty, Outcome> RELOAD = ofOutcome("reload", Empty.class);
     public static final OperationType<Empty, Outcome> FINISH_KEY_ROTATION =
             ofOutcome("finish-key-rotation", Empty.class);
@@ -95,6 +96,9 @@ public final class Api {
     public static final OperationType<Evict, Eviction> EVICT = ofRecord("evict", Evict.class, Eviction.class);
     public static final OperationType<IdentifyMounts, IdentifiedMounts> IDENTIFY_MOUNTS =
             ofRecord("identify-mounts", IdentifyMounts.class, IdentifiedMounts.class);
+
+    public static final OperationType<Shutdown, SiteStop> SHUTDOWN =
+            ofRecord("shutdown", Shutdown.class, SiteStop.class);
 
     /** Removes the sessions of mounts whose host has rebooted. The result has those that are still connected. */
     public static final OperationType<Mounts, Mounts> REMOVE_MOUNTS =
@@ -148,6 +152,17 @@ public final class Api {
      * @param force whether the operator accepts that an unreachable candidate may take over with the old configuration
      */
     public record Apply(boolean dryRun, Optional<Boolean> allowOutage, Optional<Boolean> force) {}
+
+    /**
+     * Requests that a key of {@code mfsha.cfg} be changed on all nodes.
+     *
+     * @param value empty to restore the default
+     * @param dryRun whether only to validate the change
+     */
+    public record SetKey(String key, String value, boolean dryRun) {}
+
+    /** The nodes that have accepted a {@link SetKey}. */
+    public record KeySet(String key, String value, List<String> nodes) {}
 
     /**
      * The facts in the {@link Outcome} of a reload, also if it is refused.
@@ -330,6 +345,22 @@ public final class Api {
 
     /** The two answers to {@link IdentifyMounts}. */
     public record IdentifiedMounts(List<Mount> connected, List<Mount> known) {}
+
+    /**
+     * Requests that the agents of all candidates stop, without a handover.
+     *
+     * @param dryRun whether only to report what would happen
+     */
+    public record Shutdown(boolean dryRun) {}
+
+    /**
+     * The effect of a {@link Shutdown}.
+     *
+     * @param stopping the candidates whose agents stop, the leader first
+     * @param unreachable the candidates that have not received the request
+     * @param mounts the mounts that are still connected
+     */
+    public record SiteStop(List<String> stopping, List<String> unreachable, List<Mount> mounts) {}
 
     /** Requests the MooseFS settings of a candidate. */
     public record ReadSettings(String node) {}

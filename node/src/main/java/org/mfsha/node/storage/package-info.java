@@ -15,6 +15,7 @@
  * DATA_PATH/metaloggers         the metaloggers' connections, which the next leader resets
  * DATA_PATH/last-backup         the last completed run of mfsha backup
  * DATA_PATH/final-position      the end of the log when the agent last shut down as the leader
+ * DATA_PATH/final-drain         the evidence of the last planned stop of a leader
  * DATA_PATH/replicas/N/         one directory per replica, never shared with an earlier term as leader:
  *     metadata.mfs.back         a checkpoint
  *     metadata.mfs.synced       a hard link to the latest checkpoint that has been fsynced

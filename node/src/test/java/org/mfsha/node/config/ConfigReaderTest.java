@@ -508,4 +508,30 @@ final class ConfigReaderTest {
         assertThat(problems(VALID_CONFIG.replace(original, replacement)))
                 .anyMatch(problem -> problem.contains(expected));
     }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "ARCHIVE_KEEP_DAY  | 60     | did you mean ARCHIVE_KEEP_DAYS",
+                "ARCHIVE_KEEP_DAYS | many   | ARCHIVE_KEEP_DAYS",
+                "MASTER_PROGRAM    | /bin/x | cannot be changed while the agent is running",
+                "LOG_LEVEL         | 'info\nHOOKS_PATH = /tmp' | not printable ASCII"
+            })
+    void refusesEditThatReloadWouldNotApply(String key, String value, String message) throws Exception {
+        Config running = read(VALID_CONFIG);
+        new ConfigReader(host).validateEdit(running, "ARCHIVE_KEEP_DAYS", "60");
+
+        assertThatThrownBy(() -> new ConfigReader(host).validateEdit(running, key, value))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContaining(message);
+    }
+
+    @Test
+    void recognizesStrictModeInEverySpelling() {
+        assertThat(ConfigReader.selectsStrict("SYNCHRONOUS", "\"Strict\" # safe"))
+                .isTrue();
+        assertThat(ConfigReader.selectsStrict("SYNCHRONOUS", "on")).isFalse();
+        assertThat(ConfigReader.selectsStrict("LOG_LEVEL", "strict")).isFalse();
+    }
 }

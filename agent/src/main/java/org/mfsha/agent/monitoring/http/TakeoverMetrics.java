@@ -22,6 +22,7 @@ final class TakeoverMetrics {
             "lease-lost",
             "master-lost",
             "switchover",
+            "planned-stop",
             "forced",
             TakeoverRecord.ROLLBACK,
             TakeoverRecord.COLD_START);
