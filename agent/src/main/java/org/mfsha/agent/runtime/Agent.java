@@ -185,8 +185,7 @@ public final class Agent implements AutoCloseable {
                         replica.filter(ReplicaController::isLoaded).isPresent()));
         this.status = new StatusCollector(cluster.state(), cluster.problems(), node, pauses);
         this.web = new WebServer(
-                members.config(),
-                new MetricsCollector(status, view, peers, cluster.history(), network, node, disk)::collect);
+                members.config(), new MetricsCollector(status, view, cluster.history(), network, node, disk)::collect);
         var takeoverTimer = new TakeoverTimer(Duration.ofMillis(config.value(Key.DETECTION_MILLIS)));
         ElectionStateMachine voter = VoterTable.isBlankVoter(members.cluster(), voterState)
                 ? new BlankVoterFilter(

@@ -19,8 +19,6 @@ import org.mfsha.node.status.Verification;
  * @param atMillis the wall clock time of collection, in milliseconds since the Unix epoch
  * @param status the cluster status as seen by this node
  * @param coreIdleMillis the time since the core thread was last active
- * @param leaseMillis the remaining time of the leader's lease, as last reported to this node; empty if there is no
- *     leader
  * @param takeovers the takeovers known to this node, oldest first
  * @param takeoverCounts the number of takeovers by their reasons, including those that the history has forgotten
  * @param transport the statistics of datagrams between agents since this agent started
@@ -33,7 +31,6 @@ public record Snapshot(
         long atMillis,
         Status status,
         long coreIdleMillis,
-        Optional<Long> leaseMillis,
         List<TakeoverRecord> takeovers,
         Map<String, Long> takeoverCounts,
         TransportHealth transport,

@@ -110,7 +110,6 @@ final class HealthTest {
                 healthy.atMillis(),
                 healthy.status(),
                 7_200,
-                healthy.leaseMillis(),
                 healthy.takeovers(),
                 healthy.takeoverCounts(),
                 healthy.transport(),

@@ -80,7 +80,6 @@ final class Snapshots {
                 atMillis,
                 healthy.status(),
                 healthy.coreIdleMillis(),
-                healthy.leaseMillis(),
                 healthy.takeovers(),
                 healthy.takeoverCounts(),
                 healthy.transport(),
@@ -102,7 +101,6 @@ final class Snapshots {
                 healthy.atMillis(),
                 status,
                 healthy.coreIdleMillis(),
-                healthy.leaseMillis(),
                 healthy.takeovers(),
                 healthy.takeoverCounts(),
                 healthy.transport(),
@@ -143,7 +141,6 @@ final class Snapshots {
                                 List.of(problem))
                         .withLastTakeover(Optional.of(TAKEOVER)),
                 120,
-                leader.map(_ -> leaseMillis),
                 List.of(TAKEOVER),
                 Map.of(TAKEOVER.reason(), 1L),
                 new TransportHealth(5, 1, 4, Map.of(DropReason.UNKNOWN_SENDER, 2L), List.of(), Optional.empty()),

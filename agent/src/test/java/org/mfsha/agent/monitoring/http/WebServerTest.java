@@ -192,7 +192,6 @@ final class WebServerTest {
                 usual.atMillis(),
                 usual.status(),
                 usual.coreIdleMillis(),
-                usual.leaseMillis(),
                 Collections.nCopies(15_000, usual.takeovers().getLast()),
                 usual.takeoverCounts(),
                 usual.transport(),
