@@ -102,7 +102,7 @@ class SiteStopLabTest {
 
     /** MooseFS has confirmed the write, but its data is only in the mount, which loses power. */
     @Test
-    void appendThatTheStopHasCutOffIsReported() throws Exception {
+    void unfinishedAppendLeavesNoSessionSettled() throws Exception {
         whileLogIsOpen(out -> {
             lab.freeze("cs1", ProcessSelector.ALL);
             out.write("buffered\n".getBytes(UTF_8));
@@ -111,16 +111,10 @@ class SiteStopLabTest {
                 lab.shutDown(node);
             }
         });
-        lab.powerOff("cs1");
-        for (String node : List.of("m1", "m2", "w1", "cs1")) {
-            lab.powerOn(node);
-        }
-        String next = cluster.awaitLeaderAbove(epoch).node();
-        try (Lab.TemporaryMount mount = lab.mountTemporarily("client2")) {
-            Files.writeString(mount.path().resolve("log"), "after\n", StandardOpenOption.APPEND);
-        }
-
-        cluster.awaitProblem(next, "appends-at-risk");
+        assertThat(Files.readAllLines(lab.host(standby).var("mfsha").resolve("final-drain")))
+                .as("the epoch and the version, but no settled session")
+                .filteredOn(line -> line.matches("[0-9]+"))
+                .hasSize(2);
     }
 
     private interface Stop {
