@@ -4,6 +4,7 @@ Usage: random_tree.py create DIRECTORY SEED ENTRIES data|holes    (in the mount 
        random_tree.py describe DIRECTORY
 """
 
+import errno
 import hashlib
 import os
 import random
@@ -84,13 +85,26 @@ def decorate(path: bytes, rng: random.Random) -> None:
 
 
 def moosefs_attributes(program: str, paths: list[bytes]) -> list[bytes]:
-    """Returns what a tool prints after each path."""
+    """Returns what a tool prints after each path. Other lines, such as a notice of deprecation, are skipped."""
     output = b"\n" + tool(program, *paths)
     values = []
     for path in paths:
-        value, _, rest = output.removeprefix(b"\n" + path + b":").partition(b"\n")
+        label = b"\n" + path + b":"
+        value, _, rest = output[output.index(label) + len(label) :].partition(b"\n")
         values.append(value)
         output = b"\n" + rest
+    return values
+
+
+def extended_attributes(path: bytes) -> dict[str, str]:
+    """Includes the ACLs, which MooseFS 3 does not list."""
+    values = {}
+    for key in {*os.listxattr(path), ACCESS_ACL, DEFAULT_ACL}:
+        try:
+            values[key] = os.getxattr(path, key).hex()
+        except OSError as error:
+            if error.errno != errno.ENODATA:
+                raise
     return values
 
 
@@ -107,7 +121,7 @@ def describe(top: bytes) -> None:
     for path, each in status.items():
         name = b"." + path.removeprefix(top)
         facts: list[object] = [each.st_mtime, each.st_nlink, first_names.setdefault(each.st_ino, name), each.st_rdev]
-        attributes = {key: os.getxattr(path, key).hex() for key in os.listxattr(path)} if path in moosefs else {}
+        attributes = extended_attributes(path) if path in moosefs else {}
         acl = attributes.pop(ACCESS_ACL, "")
         facts += [moosefs.get(path), sorted(attributes.items())]
         if stat.S_ISREG(each.st_mode):
@@ -115,7 +129,8 @@ def describe(top: bytes) -> None:
                 facts.append(hashlib.sha256(file.read()).hexdigest())
         elif stat.S_ISDIR(each.st_mode):
             lines = tool("mfsgetquota", path).splitlines()
-            facts.append(next(line.split(b"|")[2:] for line in lines if line.startswith(b" inodes"))[::2][:2])
+            limits = next(line for line in lines if line.startswith(b" inodes")).split(b"|")[2:]
+            facts.append([limit for limit in limits if b"." not in limit])  # without the percentages
         else:
             facts += [each.st_atime if not stat.S_ISLNK(each.st_mode) else os.readlink(path)]
         print(ascii(name), f"{each.st_uid}:{each.st_gid} {each.st_mode:o} {acl}", ascii(facts), sep="\t")
