@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -102,7 +103,7 @@ class SiteStopLabTest {
 
     /** MooseFS has confirmed the write, but its data is only in the mount, which loses power. */
     @Test
-    void unfinishedAppendLeavesNoSessionSettled() throws Exception {
+    void appendThatTheStopHasCutOffIsReported() throws Exception {
         whileLogIsOpen(out -> {
             lab.freeze("cs1", ProcessSelector.ALL);
             out.write("buffered\n".getBytes(UTF_8));
@@ -115,6 +116,18 @@ class SiteStopLabTest {
                 .as("the epoch and the version, but no settled session")
                 .filteredOn(line -> line.matches("[0-9]+"))
                 .hasSize(2);
+        lab.powerOff("cs1");
+        for (String node : List.of("m1", "m2", "w1", "cs1")) {
+            lab.powerOn(node);
+        }
+        String next = cluster.awaitLeaderAbove(epoch).node();
+        try (Lab.TemporaryMount mount = lab.mountTemporarily("client2")) {
+            Files.writeString(mount.path().resolve("log"), "after\n", StandardOpenOption.APPEND);
+        }
+
+        // The recovery, which reports the risk at its end, first waits for the dead writer's chunk lock.
+        Await.until(
+                "appends-at-risk", Duration.ofMinutes(3), () -> lab.agent(next).status().hasProblem("appends-at-risk"));
     }
 
     private interface Stop {
