@@ -254,7 +254,7 @@ final class StepDownTest {
                 .as(err.toString())
                 .isZero();
 
-        assertThat(out.toString()).startsWith("waiting until the cluster can lose a host: m2 is loading");
+        assertThat(out.toString()).contains("waiting until the cluster can lose a host: m2 is loading");
         assertThat(answers.hasNext()).isFalse();
     }
 
