@@ -302,7 +302,7 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
         boolean hung = health.isHangTolerated();
         lostRepliesProblem = lostReplies.needsRecovery(master().interposer().observe(), hung, BootClock.nanos())
                 ? context.stepDown()
-                        .reportImpaired(Cause.REPLIES_LOST, Optional.empty(), Duration.ZERO, effect)
+                        .reportImpaired(Cause.NEEDS_RECOVERY, Optional.empty(), Duration.ZERO, effect)
                         .map(refusal -> ProblemId.REPLIES_LOST.local(
                                 effect, "a switchover would end that, but " + refusal, "restore a standby, or wait"))
                 : Optional.empty();

@@ -76,10 +76,8 @@ public final class StepDownPolicy {
         UNREACHABLE,
         /** The leader cannot write its changelog, or soon will be unable to. */
         DISK_FULL,
-        /** Replies and commands of mfsmaster were lost, and only the recovery after a takeover repairs the effects. */
-        REPLIES_LOST,
-        /** A mount that has ended holds chunk locks, which only the recovery after a takeover releases early. */
-        CHUNKS_LOCKED,
+        /** Only the recovery after a takeover helps: replies were lost, or a mount that has ended holds chunk locks. */
+        NEEDS_RECOVERY,
         /** The recovery proxy, the placeholders or the record of deletions keeps failing on this leader. */
         PROTECTION_FAILED,
         /** The operator prefers another candidate. */

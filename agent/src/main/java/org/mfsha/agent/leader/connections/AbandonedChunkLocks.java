@@ -93,7 +93,7 @@ public final class AbandonedChunkLocks implements LeaderTask {
                 () -> successorsIn(cluster),
                 requester,
                 (successor, description) -> stepDown.reportImpaired(
-                        Cause.CHUNKS_LOCKED, Optional.of(successor), Duration.ZERO, description),
+                        Cause.NEEDS_RECOVERY, Optional.of(successor), Duration.ZERO, description),
                 BootClock::nanos);
     }
 
