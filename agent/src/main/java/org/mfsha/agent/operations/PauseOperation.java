@@ -63,7 +63,7 @@ public final class PauseOperation implements RoutedOperation<Api.Pause, Outcome>
         return Outcome.of(
                 "paused until " + Instant.ofEpochSecond((System.currentTimeMillis() + millis) / 1_000) + ": " + self
                         + " remains the leader and no node takes over, even after a failure; "
-                + "`mfsha resume` ends the pause");
+                        + "`mfsha resume` ends the pause");
     }
 
     private static boolean isPaused(Coordinator.View view, long earliestEnd) {

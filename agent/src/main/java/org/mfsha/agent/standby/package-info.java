@@ -4,7 +4,7 @@
  * <p>{@code StandbyController} executes the steps that the core's {@code ReplicaCoordinator} chooses, on a single
  * thread. Slow work runs in the background, and reports its result to that thread. The subpackage {@code state} owns
  * the replica's state, {@code loading} builds replicas, {@code stream} receives the leader's entries, and
- * {@code upkeep} has periodic tasks.
+ * {@code upkeep} has periodic tasks. {@code master.standby.Standby.load} starts the mfsmaster that loads a replica.
  *
  * <p><b>A standby is reloaded after {@code REPLICA_MAX_AGE_HOURS},</b> which limits the length of its changelog. It is
  * also reloaded, at most once an hour, when its real sizes are outdated ({@code RealSizeTracker}). With MooseFS 3, that

@@ -102,6 +102,7 @@ public final class StandbyPromotion {
         phases.endPhase("enter-epoch");
 
         standby.master().interposer().holdRegistrations();
+        // The guard adds the virtual IP (native/guard/address.c), and sets its deadline.
         standby.master().serve(lease.expiryNanos());
         lease.onGuardArmed();
         standby.master().awaitVirtualIp(startTimeout);

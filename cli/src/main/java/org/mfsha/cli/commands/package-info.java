@@ -3,7 +3,8 @@
  * to set up, query and control it. Every error message states what is wrong, where, and how to fix it. Each kind of
  * failure has its own exit status ({@link org.mfsha.node.control.ExitStatus}).
  *
- * <p>To add a command, write its class here, and add a line to {@code Cli.entries}.
+ * <p>To add a command, write its class here, and add a line to {@code Cli.entries}. If it sends a new request to the
+ * daemon, see {@code agent.operations}.
  *
  * <p>{@code promote}, {@code demote} and {@code external-check} are not implemented here. The hooks of an external
  * failover manager run them as often as every second, so they are handled by a native program that needs no JVM

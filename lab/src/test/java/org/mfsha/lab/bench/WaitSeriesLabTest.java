@@ -39,7 +39,8 @@ class WaitSeriesLabTest {
         try (var series = new WaitSeries(site, Cluster::spec, logs)) {
             for (String fault :
                     System.getProperty("mfsha.faults", "LEADER_LOSS,HANG").split(",", -1)) {
-                Result result = series.run(WaitTrial.Fault.valueOf(fault).ordinal() + 1);
+                int index = List.of(WaitTrial.Fault.values()).indexOf(WaitTrial.Fault.valueOf(fault));
+                Result result = series.run(index + 1);
 
                 System.out.println(result);
                 assertThat(result.counts()).as(result.note()).isTrue();

@@ -127,7 +127,9 @@ class SiteStopLabTest {
 
         // The recovery, which reports the risk at its end, first waits for the dead writer's chunk lock.
         Await.until(
-                "appends-at-risk", Duration.ofMinutes(3), () -> lab.agent(next).status().hasProblem("appends-at-risk"));
+                "appends-at-risk",
+                Duration.ofMinutes(3),
+                () -> lab.agent(next).status().hasProblem("appends-at-risk"));
     }
 
     private interface Stop {

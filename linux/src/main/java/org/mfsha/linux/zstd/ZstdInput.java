@@ -33,6 +33,7 @@ public final class ZstdInput extends InputStream {
      * @param source the stream of compressed bytes; closed together with this stream
      * @throws IOException if the native library cannot be loaded
      */
+    @SuppressWarnings("MustBeClosedChecker") // The method close releases the arena.
     public ZstdInput(InputStream source) throws IOException {
         Library.load();
         this.source = source;

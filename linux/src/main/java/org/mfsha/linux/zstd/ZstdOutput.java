@@ -32,6 +32,7 @@ public final class ZstdOutput extends OutputStream {
      * @param target the stream that receives the compressed bytes; closed together with this stream
      * @throws IOException if the native library cannot be loaded
      */
+    @SuppressWarnings("MustBeClosedChecker") // The method close releases the arena.
     public ZstdOutput(OutputStream target) throws IOException {
         Library.load();
         this.target = target;

@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.mfsha.moosefs.undelete.PastEntry.Fate;
@@ -21,7 +20,7 @@ final class Planner {
     private final Present present;
 
     /** For each inode but a directory, the step that provides it at the destination. */
-    private final Map<PastInode, Step> holders = new IdentityHashMap<>();
+    private final IdentityHashMap<PastInode, Step> holders = new IdentityHashMap<>();
 
     private final List<Step> absentFiles = new ArrayList<>();
 

@@ -5,13 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs the scripts in which a mount is cut off at the crash, and returns although its host was reported as silent. */
 final class SilentHostSimulationTest {
     private static long firstSeed(Script script) {
-        return -(script.ordinal() + 1L) * Script.SEEDS;
+        return -(List.of(Script.values()).indexOf(script) + 1L) * Script.SEEDS;
     }
 
     @ParameterizedTest

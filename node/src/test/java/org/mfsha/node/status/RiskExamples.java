@@ -33,8 +33,7 @@ public final class RiskExamples {
                 .filter(node -> node.role() == Role.LEADER)
                 .map(NodeStatus::name)
                 .findFirst();
-        var sync = new SynchronousStatus(
-                synchronous, Instant.EPOCH, Optional.empty(), 0, 0, Optional.empty());
+        var sync = new SynchronousStatus(synchronous, Instant.EPOCH, Optional.empty(), 0, 0, Optional.empty());
         Status status = StatusExamples.of(self, leader, "", 2, nodes, List.of(problems));
         var fileSystem =
                 new FileSystemStatus(Optional.empty(), Optional.empty(), Optional.of(new ChunkCounts(5_000, 0, 0, 0)));

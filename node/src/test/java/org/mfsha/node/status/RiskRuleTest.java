@@ -363,9 +363,7 @@ final class RiskRuleTest {
     @CsvSource({"true, false, STRICT_COPY", "false, true, SECOND_COPY"})
     void settingOfLeaderCountsInsteadOfLocalOne(boolean leaderIsStrict, boolean configured, Risk.Kind expected) {
         var synchronous = new SynchronousStatus(
-                List.of("m2"),
-                Instant.EPOCH, Optional.empty(), 0, 0,
-                Optional.of(leaderIsStrict));
+                List.of("m2"), Instant.EPOCH, Optional.empty(), 0, 0, Optional.of(leaderIsStrict));
         Status status = RiskExamples.with(status("m2", HEALTHY), "synchronous", RecordJson.toMap(synchronous));
 
         assertThat(new RiskRule(status, false, configured).risksOf(new Disruption.Stop("m2")))
