@@ -24,7 +24,10 @@ final class NoLeaderAdviceTest {
 
     /** The states that end by themselves, so that their messages have no advice. */
     private static final Set<Enum<?>> TRANSIENT =
-            Set.of(NoLeaderId.ELECTION, Reason.ADDRESS_UNCHECKED, Reason.TAKEOVER_FAILED);
+            Set.of(NoLeaderId.ELECTION, Reason.ADDRESS_UNCHECKED, Reason.TAKEOVER_FAILED, Reason.STOPPING);
+
+    /** No lab can reach this state, because all supported releases understand each other's messages. */
+    private static final Reason UNREACHABLE = Reason.RELEASE_INCOMPATIBLE;
 
     /** The classes that explain why there is no leader, or why a command is refused then. */
     private static final List<String> ADVISERS = List.of(
@@ -59,7 +62,7 @@ final class NoLeaderAdviceTest {
     void labTestFollowsAdviceForEachReasonWhyThereIsNoLeader() throws IOException {
         Stream<Reason> lasting = Stream.of(Reason.values()).filter(reason -> reason.kind() != Kind.PREFERENCE);
         List<String> ids = Stream.<Enum<?>>concat(Stream.of(NoLeaderId.values()), lasting)
-                .filter(id -> !TRANSIENT.contains(id))
+                .filter(id -> !TRANSIENT.contains(id) && id != UNREACHABLE)
                 .map(RecordJson::label)
                 .toList();
 
