@@ -27,10 +27,9 @@ final class ChecksTest {
         List<String> withoutOwnMessages =
                 List.of("ConfigurationCheck", "OldestClientCheck", "CheckFailed", "NotChecked", "MasterPortsCheck");
         Path root = Path.of(System.getProperty("mfsha.root"));
-        try (Stream<Path> files = Stream.concat(
-                Files.list(root.resolve("cli/src/main/java/org/mfsha/cli/doctor")),
-                Files.list(root.resolve("node/src/main/java/org/mfsha/node/checks")))) {
-            for (Path file : files.toList()) {
+        try (Stream<Path> own = Files.list(root.resolve("cli/src/main/java/org/mfsha/cli/doctor"));
+                Stream<Path> shared = Files.list(root.resolve("node/src/main/java/org/mfsha/node/checks"))) {
+            for (Path file : Stream.concat(own, shared).toList()) {
                 String name = file.getFileName().toString().replace(".java", "");
                 if (Files.readString(file).contains("implements Check {") && !withoutOwnMessages.contains(name)) {
                     assertThat(FindingExamples.checks())

@@ -97,7 +97,10 @@ final class HttpExchange extends SimpleChannelInboundHandler<Object> {
     }
 
     private static Future<?> closeAfter(Channel connection, Duration delay) {
-        return connection.eventLoop().schedule(() -> connection.close(), delay.toMillis(), TimeUnit.MILLISECONDS);
+        Runnable close = () -> {
+            var _ = connection.close();
+        };
+        return connection.eventLoop().schedule(close, delay.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     @Override

@@ -89,7 +89,7 @@ final class HttpListeners {
                 .clone()
                 .channelFactory(factory)
                 .handler(new ChannelInboundHandlerAdapter() {
-                    /** Closes the socket until the next update. The usual cause is a lack of descriptors. */
+                    // Closes the socket until the next update. The usual cause is a lack of descriptors.
                     @Override
                     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
                         acceptErrors.put(address, Failures.message(cause));
