@@ -3,9 +3,11 @@ package org.mfsha.agent.monitoring.http;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.socket.SocketChannel;
@@ -85,8 +87,9 @@ final class HttpListeners {
 
     private Channel register(InetAddress address, ServerSocketChannel socket) {
         ChannelFactory<ServerChannel> factory = () -> new NioServerSocketChannel(socket);
-        return bootstrap
+        ChannelFuture registration = bootstrap
                 .clone()
+                .option(ChannelOption.AUTO_READ, false)
                 .channelFactory(factory)
                 .handler(new ChannelInboundHandlerAdapter() {
                     // Closes the socket until the next update. The usual cause is a lack of descriptors.
@@ -96,8 +99,12 @@ final class HttpListeners {
                         var _ = context.close();
                     }
                 })
-                .register()
-                .channel();
+                .register();
+        // The socket is already bound. Netty adds its acceptor in a later task, and drops a connection before that.
+        Channel listener = registration.channel();
+        var _ = registration.addListener(
+                _ -> listener.eventLoop().execute(() -> listener.config().setAutoRead(true)));
+        return listener;
     }
 
     private static boolean isAssigned(InetAddress address) {
