@@ -40,6 +40,7 @@ import org.mfsha.node.status.ProblemId;
 final class ArchitectureTest {
     private static final JavaClasses ALL = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
+            .withImportOption(location -> !location.contains("-tests.jar"))
             .importPackages("org.mfsha");
 
     @Test

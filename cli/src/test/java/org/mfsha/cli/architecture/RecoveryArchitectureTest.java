@@ -20,6 +20,7 @@ final class RecoveryArchitectureTest {
     private static final Set<String> SHARED = Set.of(ROOT + ".clients", ROOT + ".protocol");
     private static final JavaClasses ALL = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
+            .withImportOption(location -> !location.contains("-tests.jar"))
             .importPackages("org.mfsha");
 
     @Test
