@@ -5,10 +5,8 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -17,7 +15,6 @@ import org.mfsha.agent.cluster.ClusterState;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.leader.tasks.LeaderTask;
 import org.mfsha.agent.master.standby.Standby;
-import org.mfsha.agent.network.requests.RequestHandlers;
 import org.mfsha.agent.network.requests.Requester;
 import org.mfsha.agent.network.requests.Requests;
 import org.mfsha.core.NodeId;
@@ -60,9 +57,6 @@ public final class AbandonedChunkLocks implements LeaderTask {
     private final Switchover switchover;
     private final LongSupplier clock;
     private final Semaphore removals = new Semaphore(0);
-
-    /** The nodes whose release does not know the request. */
-    private final Set<NodeId> earlierReleases = new HashSet<>();
 
     private long locksExpireAt;
     private boolean hasLoggedRefusal;
@@ -133,7 +127,6 @@ public final class AbandonedChunkLocks implements LeaderTask {
         boolean isIdle = clock.getAsLong() - locksExpireAt >= 0;
         if (removals.tryAcquire(isIdle ? IDLE_WAIT.toNanos() : 0, TimeUnit.NANOSECONDS)) {
             locksExpireAt = clock.getAsLong() + MooseConstants.CHUNK_LOCK_TIMEOUT.toNanos();
-            earlierReleases.clear();
             hasLoggedRefusal = false;
         } else if (isIdle) {
             return Optional.of(Duration.ZERO);
@@ -148,15 +141,9 @@ public final class AbandonedChunkLocks implements LeaderTask {
 
     private boolean knowsAbandonedLock(NodeId standby) {
         try {
-            return !earlierReleases.contains(standby)
-                    && requester
-                                    .call(standby, Requests.ABANDONED_LOCKS, new Requests.Version(firstVersion))
-                                    .value()
-                            > 0;
+            var since = new Requests.Version(firstVersion);
+            return requester.call(standby, Requests.ABANDONED_LOCKS, since).value() > 0;
         } catch (IOException e) {
-            if (RequestHandlers.isUnknownRequest(e)) {
-                earlierReleases.add(standby);
-            }
             // Other checks report an agent that cannot be reached.
             LOG.log(Level.DEBUG, "could not ask {0} for abandoned chunk locks: {1}", standby, e.getMessage());
             return false;

@@ -23,7 +23,6 @@ import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.leader.tasks.LeaderTask;
 import org.mfsha.agent.network.requests.EvictedSessions;
 import org.mfsha.agent.network.requests.EvictedSessions.Evicted;
-import org.mfsha.agent.network.requests.RequestHandlers;
 import org.mfsha.agent.network.requests.Requester;
 import org.mfsha.agent.network.requests.Requests;
 import org.mfsha.core.NodeId;
@@ -94,9 +93,6 @@ public final class EvictionFence implements LeaderTask {
     private final Consumer<long[]> fence;
     private final ReturnedMounts returned;
     private final Map<NodeId, Copy> copies = new ConcurrentHashMap<>();
-
-    /** The nodes whose release has no list. As the leader, they would not enforce it. */
-    private final Set<NodeId> earlierReleases = ConcurrentHashMap.newKeySet();
 
     /** Keeps a session from being found connected, then removed, and then losing its fence. */
     private final ReentrantLock removal = new ReentrantLock();
@@ -233,26 +229,20 @@ public final class EvictionFence implements LeaderTask {
         }
     }
 
-    /**
-     * Returns whether a quorum has the entries. During an upgrade, or with an external election, that can be
-     * impossible. All reachable voters that can store them must then have done so.
-     */
+    /** Returns whether a quorum has the entries. With an external election, all reachable voters suffice. */
     private boolean isStored(List<Evicted> added) {
         Peers now = peers.get();
         int stored = 1;
-        int unable = 0;
         boolean isMissing = false;
         for (NodeId voter : now.voters()) {
             Copy copy = copies.get(voter);
             if (copy != null && contains(copy.sessions(), added)) {
                 stored++;
-            } else if (earlierReleases.contains(voter)) {
-                unable++;
             } else if (now.reachable().containsKey(voter)) {
                 isMissing = true;
             }
         }
-        boolean hasAllPossible = !isMissing && (!now.needsQuorum() || stored + unable >= now.quorum());
+        boolean hasAllPossible = !isMissing && !now.needsQuorum();
         return contains(store.get(), added) && (stored >= now.quorum() || hasAllPossible);
     }
 
@@ -278,13 +268,7 @@ public final class EvictionFence implements LeaderTask {
             EvictedSessions reply = requester.call(node, Requests.MERGE_EVICTIONS, store.get());
             var _ = store.merge(reply);
             copies.put(node, new Copy(incarnation, reply));
-            earlierReleases.remove(node);
         } catch (IOException e) {
-            if (RequestHandlers.isUnknownRequest(e)) {
-                earlierReleases.add(node);
-            } else {
-                earlierReleases.remove(node);
-            }
             // Other checks report an agent that cannot be reached, and a disk that cannot be written.
             LOG.log(Level.DEBUG, "could not exchange the evicted sessions with {0}: {1}", node, e.getMessage());
         }

@@ -162,12 +162,11 @@ final class EvictionFenceTest {
     }
 
     @Test
-    void nodeWithAnEarlierReleaseNeitherPreventsAnEvictionNorReplacesACopy() throws Exception {
+    void nodeWithAnEarlierReleaseDoesNotCountForTheQuorum() throws Exception {
         earlierRelease.add("w1");
-        refusing.add("m2");
-        assertEvictionFails(lead("m1", "m2", "w1"), "too few nodes");
+        assertEvictionFails(lead("m1", "w1"), "too few nodes");
 
-        assertThat(evict(lead("m1", "w1"), 7)).isEmpty();
+        assertThat(evict(lead("m1", "m2", "w1"), 7)).isEmpty();
         assertThat(removed).containsExactly(7L);
     }
 
