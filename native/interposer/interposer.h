@@ -13,6 +13,7 @@
  * replications.c  reports which replications have ended
  * records.c       records the replies to changes of names, for the next leader
  * owners.c        determines the possible owners of each chunk lock, for the next leader
+ * locks.c         lists the holders of chunk locks, and passes the agent's unlocks
  * conversions.c   makes mfsmaster log the conversions of flocks
  * chunkserver.c   defers single messages to a chunkserver, and refuses one whose address would move
  * admission.c     holds the registration of a chunkserver until the agent admits it
@@ -86,6 +87,7 @@ enum {
     CLTOMA_FUSE_GETFACL = 488,
     CLTOMA_FUSE_FLOCK = 492,
     CLTOMA_FUSE_POSIX_LOCK = 494,
+    CLTOMA_SESSION_COMMAND = 526,
     MATOCL_FUSE_TIME_SYNC = 705,
 };
 
@@ -240,6 +242,10 @@ struct client {
     /* Used by owners.c. While the client has unlisted requests, any_write stands for them at every position. */
     struct write writes[MAX_WRITES], any_write;
     uint64_t unlisted_writes;
+
+    /* Used by locks.c. The session is that of the only unanswered request for a removal; otherwise 0. */
+    uint64_t unanswered_removals;
+    uint32_t removed_session;
 };
 
 /* Used by records.c. */
@@ -377,6 +383,12 @@ void owners_on_request(struct client *client, uint64_t length);
 void owners_on_reply(struct client *client, uint32_t id);
 void owners_on_close(struct client *client);
 void owners_add_entry(const struct entry *entry);
+
+/* locks.c */
+void locks_add_entry(const struct entry *entry);
+void locks_on_removal_request(struct client *client, uint64_t length);
+uint32_t locks_scan_output(struct client *client, const struct iovec *part);
+void locks_admit_unlocks(uint8_t *bytes, size_t length);
 
 /* conversions.c */
 void conversions_add_entry(const struct entry *entry);
