@@ -127,11 +127,11 @@ demo-debian11: setup build ## Run takeovers under load on the kernel and nftable
 # The ten minutes of `make bench` include the build.
 STARTED   := $(shell date +%s)
 
-bench: host build ## Run missing benchmark trials for at most ten minutes, then update the documents (CELLS=optional, NEW=1, BASELINE=commit, root)
+bench: host build ## Run missing benchmark trials for at most ten minutes, then update the documents (CELLS=short, NEW=1, BASELINE=commit, root)
 	@scripts/setup --bench
 	@$(if $(BASELINE),scripts/previous-release --baseline '$(BASELINE)')
 	@$(JAVA_ENV) $(if $(BASELINE),MFSHA_BASELINE=build/baseline/source) \
-	    $(LAB) org.mfsha.lab.bench.Bench --cells '$(or $(CELLS),default)' $(if $(filter-out 0,$(NEW)),--new) \
+	    $(LAB) org.mfsha.lab.bench.Bench --cells '$(or $(CELLS),*)' $(if $(filter-out 0,$(NEW)),--new) \
 	    --spent $$(( $$(date +%s) - $(STARTED) ))
 
 ##@ Release

@@ -1,1 +1,1 @@
-"""Implements scripts/bench-report: `cells` reads the raw data, and `figures`, `tables` and `chart` present it."""
+"""Implements scripts/bench-report: `results` reads the raw data, and `figures` and `tables` present it."""

@@ -4,6 +4,8 @@ from statistics import median
 from typing import Any
 
 Result = dict[str, Any]
+# A time in milliseconds, and whether it is only a lower bound, because a call had not returned when its trial ended.
+Wait = tuple[float, bool]
 
 FAULTS = {
     "switchover": "switchover",
@@ -28,15 +30,18 @@ LAYOUTS = {"dedicated": "Dedicated masters", "trio": "Three hosts with all roles
 TOOLS = ["mfsha", "keepalived"]
 
 
-def median_and_worst(results: list[Result], calls: list[str]) -> list[tuple[float, bool]]:
-    """Returns the median and the maximum, over the faults, of the slowest of these calls in milliseconds.
-
-    Each comes with a flag that marks it as a lower bound, because a call had not returned when its trial ended.
-    """
-    waits = sorted(
+def slowest(results: list[Result], fault: str, calls: list[str]) -> list[Wait]:
+    """Returns the slowest of these calls in each fault of one kind."""
+    return [
         (max(result["slowest_ms"][call] for call in calls), any(call in result["unfinished"] for call in calls))
         for result in results
-    )
+        if result["fault"] == fault
+    ]
+
+
+def median_and_worst(samples: list[Wait]) -> list[Wait]:
+    """Returns the median and the maximum. Each is a lower bound if an unfinished call could have raised it."""
+    waits = sorted(samples)
     lower_half = waits[: len(waits) // 2 + 1]
     return [
         (median(ms for ms, _ in waits), any(unfinished for _, unfinished in lower_half)),

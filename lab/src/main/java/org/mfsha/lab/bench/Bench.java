@@ -8,10 +8,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -24,8 +23,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Implements {@code make bench}; see the package documentation. The exit status is 0 unless a trial failed, a cell must
- * not be measured on this machine, or the report failed. Trials that remain for lack of time are not an error.
+ * Implements {@code make bench}; see the package documentation. The exit status is 0 unless a trial failed, the result
+ * file is from another commit or machine, or the report failed. Trials that remain for lack of time are not an error.
  */
 @Command(
         name = "bench",
@@ -40,10 +39,10 @@ public final class Bench implements Callable<Integer> {
     /** One lock for all checkouts. The file names the working directory of the latest invocation. */
     private static final Path LOCK = Path.of("/run/mfsha-bench.lock");
 
-    @Option(names = "--cells", defaultValue = "default", description = "suites, cell names or patterns")
+    @Option(names = "--cells", defaultValue = "*", description = "suites, cell names or patterns")
     private String cells;
 
-    @Option(names = "--new", description = "start a new series, or continue the one that this option started")
+    @Option(names = "--new", description = "delete the results of another commit or machine")
     private boolean renew;
 
     @Option(names = "--spent", defaultValue = "0", description = "seconds of the ten minutes that the build has used")
@@ -52,7 +51,6 @@ public final class Bench implements Callable<Integer> {
     private final Path root =
             Path.of(System.getProperty("mfsha.root", "")).toAbsolutePath().normalize();
     private final Path work = root.resolve("build/bench");
-    private final CellFiles files = new CellFiles(root.resolve("docs/reference/benchmarks/cells"));
     private final long startNanos = System.nanoTime();
 
     /** Runs the benchmark and exits. */
@@ -97,22 +95,37 @@ public final class Bench implements Callable<Integer> {
             }
             TrialProcess.removeRemains(work);
             lock.truncate(0).write(StandardCharsets.UTF_8.encode(work.toString()), 0);
-            Origin origin = Origin.current(root);
-            Map<String, List<TrialRecord>> recorded = new HashMap<>();
-            for (Cell cell : Cells.ALL) {
-                recorded.put(cell.name(), files.read(cell));
-            }
-            Planner planner = new Planner(selected, recorded, origin, renew);
-            boolean passed = measure(planner, origin);
-            printRemaining(planner);
-            boolean blocked = planner.remaining().stream()
-                    .anyMatch(cell -> planner.obstacle(cell).isPresent());
-            int report = new ProcessBuilder(root.resolve("scripts/bench-report").toString())
-                    .inheritIO()
-                    .start()
-                    .waitFor();
-            return passed && !blocked && report == 0 ? 0 : 1;
+            Optional<Path> baseline = TrialRunner.baseline();
+            return baseline.isPresent() ? compare(selected, baseline.get()) : publish(selected);
         }
+    }
+
+    private int publish(List<Cell> selected) throws IOException, InterruptedException {
+        Origin origin = Origin.current(root);
+        ResultFile results = ResultFile.open(root.resolve("docs/reference/benchmarks/results.jsonl"), origin, renew);
+        boolean passed = measure(selected, origin, results);
+        return report() && passed ? 0 : 1;
+    }
+
+    /** A third cluster shares the machine in this comparison, so its results are only printed. */
+    private int compare(List<Cell> selected, Path baseline) throws IOException, InterruptedException {
+        List<Cell> cells =
+                selected.stream().filter(Cells.WITH_BASELINE::contains).toList();
+        if (cells.isEmpty()) {
+            throw new LabException("with BASELINE, set CELLS to some of "
+                    + Cells.WITH_BASELINE.stream().map(Cell::name).toList());
+        }
+        Origin origin = Origin.current(root);
+        Path file = work.resolve("baseline-" + ComparedClusters.commit(baseline) + ".jsonl");
+        boolean passed = measure(cells, origin, ResultFile.open(file, origin, true));
+        return report("--baseline=" + file) && passed ? 0 : 1;
+    }
+
+    /** Runs the report, and returns whether it succeeded. */
+    private boolean report(String... options) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of(options));
+        command.addFirst(root.resolve("scripts/bench-report").toString());
+        return new ProcessBuilder(command).inheritIO().start().waitFor() == 0;
     }
 
     private Optional<Planner.Next> next(Planner planner) {
@@ -123,7 +136,9 @@ public final class Bench implements Callable<Integer> {
      * Runs trials until none fits, and returns whether all had a result. Each cell gets its own process, as does a
      * repetition.
      */
-    private boolean measure(Planner planner, Origin origin) throws IOException, InterruptedException {
+    private boolean measure(List<Cell> selected, Origin origin, ResultFile results)
+            throws IOException, InterruptedException {
+        Planner planner = new Planner(selected, results.trials());
         boolean passed = true;
         for (Optional<Planner.Next> next = next(planner); next.isPresent(); next = next(planner)) {
             Cell cell = next.get().cell();
@@ -131,7 +146,8 @@ public final class Bench implements Callable<Integer> {
             try {
                 while (next.isPresent() && next.get().cell().equals(cell)) {
                     TrialRecord record = runTrial(process, next.get(), origin);
-                    planner.add(cell, record);
+                    results.add(cell, record);
+                    planner.add(record);
                     passed &= record.result().counts();
                     next = record.result().counts() ? next(planner) : Optional.empty();
                 }
@@ -140,25 +156,18 @@ public final class Bench implements Callable<Integer> {
                 TrialProcess.removeRemains(work);
             }
         }
+        printRemaining(planner);
         return passed;
     }
 
     private TrialRecord runTrial(TrialProcess process, Planner.Next next, Origin origin)
             throws IOException, InterruptedException {
-        System.out.printf(Locale.ROOT, "%s: series %d, trial %d%n", next.cell().name(), next.series(), next.trial());
+        System.out.printf(Locale.ROOT, "%s: trial %d%n", next.cell().name(), next.trial());
         long trialNanos = System.nanoTime();
         Result result = process.run(next.cell(), next.trial(), timeLeft().minus(RESERVE));
         double seconds = Math.round((System.nanoTime() - trialNanos) / 1e8) / 10.0;
         TrialRecord record = new TrialRecord(
-                next.series(),
-                next.trial(),
-                next.cell().planned(),
-                next.renewal(),
-                Instant.now(),
-                origin,
-                seconds,
-                result);
-        files.append(next.cell(), record);
+                next.cell().name(), next.trial(), next.cell().planned(), Instant.now(), origin, seconds, result);
         Object fault = result.values().get("fault");
         Object slowest = result.values().get("slowest_ms");
         System.out.printf(
@@ -179,12 +188,11 @@ public final class Bench implements Callable<Integer> {
                     cell.name(),
                     planner.missing(cell),
                     planner.estimateSeconds(cell),
-                    planner.obstacle(cell).map(reason -> ": " + reason).orElse(""));
+                    planner.keepsFailing(cell) ? "; it keeps failing, see build/bench/logs" : "");
         }
         System.out.println(
                 planner.remaining().isEmpty()
                         ? "All selected cells are complete."
-                        : "Commit the results, then continue with: make bench CELLS='" + cells + "'"
-                                + (renew ? " NEW=1" : ""));
+                        : "To continue, repeat the command.");
     }
 }

@@ -5,10 +5,10 @@ import java.util.Map;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Describes one named measurement, whose trials are stored in one {@link #file}. {@link Cells} lists them.
+ * Describes one named measurement. {@link Cells} lists them.
  *
  * @param kind determines the format of the parameters and results
- * @param planned the number of results that complete a series
+ * @param planned the number of results that complete the cell
  * @param defaultSeconds the estimated duration of a trial with its set-up, until one has been recorded
  */
 record Cell(
@@ -18,17 +18,9 @@ record Cell(
         int defaultSeconds,
         Map<String, Object> parameters,
         Measurement measurement) {
-    static final String LOSSES = "losses";
-    static final String WAITS = "waits";
-
-    /** Returns the name of its file, without the extension. The cells of the waits form one table, and share a file. */
-    String file() {
-        return kind.equals(WAITS) ? WAITS : name;
-    }
-
     /** Runs one trial of a cell. */
     interface Measurement {
-        /** Measures the trial with this number, which starts at 1 in each series. */
+        /** Measures the trial with this number, which starts at 1. */
         Result run(TrialRunner runner, int trial) throws IOException, InterruptedException, TimeoutException;
     }
 }

@@ -15,30 +15,19 @@ import org.mfsha.lab.Lab;
 import org.mfsha.lab.Link;
 
 /** Sets and measures the round trips between the hosts of a lab. */
-enum Network {
-    /** Adds no delay. */
-    DIRECT,
-    /** Has a round trip of about 1 ms between any two hosts. */
-    DELAYED,
-    /** Is like {@link #DELAYED}, but a round trip to the standby takes about 10 ms. */
-    DISTANT_STANDBY;
-
+final class Network {
     /** A round trip passes four links, and each forwards a frame about 0.03 ms late. */
     private static final double LINK_DELAY_MILLIS = 0.22;
 
-    private static final double DISTANT_LINK_DELAY_MILLIS = LINK_DELAY_MILLIS + 4.5;
     private static final int PROBES = 51;
     private static final int PROBE_TIMEOUT_MILLIS = 10_000;
 
-    /** Delays the links of a running lab. May be called once for each lab. */
-    void applyTo(Lab lab) throws IOException, InterruptedException, TimeoutException {
-        if (this == DIRECT) {
-            return;
-        }
-        String leader = ComparedClusters.leader(lab);
+    private Network() {}
+
+    /** Sets a round trip of about 1 ms between any two hosts of a running lab. May be called once for each lab. */
+    static void delay(Lab lab) throws IOException, InterruptedException {
         for (Host host : lab.hosts()) {
-            boolean standby = host.kind() == HostKind.CANDIDATE && !host.name().equals(leader);
-            Link.of(host).delay(this == DISTANT_STANDBY && standby ? DISTANT_LINK_DELAY_MILLIS : LINK_DELAY_MILLIS, 0);
+            Link.of(host).delay(LINK_DELAY_MILLIS, 0);
         }
     }
 

@@ -13,13 +13,14 @@ import org.mfsha.lab.system.Commands;
 /**
  * Identifies the sources, machine and software of a trial.
  *
- * @param product a hash of the committed product sources, without the lab, documents and tests
+ * @param commit the last commit that has changed the product or the lab, so that results and documents can be committed
+ *     between two trials
  */
-record Origin(String commit, String product, String processors, long memoryGib, String kernel, Map<?, ?> versions) {
-    private static final String PRODUCT =
+record Origin(String commit, String processors, long memoryGib, String kernel, Map<?, ?> versions) {
+    private static final String SOURCES =
             "core/src/main moosefs/src/main linux/src/main node/src/main agent/src/main cli/src/main native bin/mfsha"
                     + " pom.xml core/pom.xml moosefs/pom.xml linux/pom.xml node/pom.xml agent/pom.xml cli/pom.xml"
-                    + " packaging/mfsha.cfg.dist";
+                    + " packaging/mfsha.cfg.dist lab/src/main lab/pom.xml ':!*.md' ':!native/test'";
 
     /**
      * Describes this machine and checkout.
@@ -27,8 +28,7 @@ record Origin(String commit, String product, String processors, long memoryGib, 
      * @throws LabException if the sources of the product or the lab differ from the commit
      */
     static Origin current(Path root) throws IOException, InterruptedException {
-        String changes =
-                shell(root, "git status --porcelain --untracked-files=all -- lab/src/main lab/pom.xml " + PRODUCT);
+        String changes = shell(root, "git status --porcelain --untracked-files=all -- " + SOURCES);
         if (!changes.isEmpty()) {
             throw new LabException(
                     "each result names its commit, so commit or remove these changes first:\n" + changes);
@@ -40,8 +40,7 @@ record Origin(String commit, String product, String processors, long memoryGib, 
             versions.put(name, shell(root, "dpkg-query -W -f '${Version}' " + name + " 2>/dev/null || echo unknown"));
         }
         return new Origin(
-                shell(root, "git rev-parse HEAD | cut -c 1-12"),
-                shell(root, "git ls-tree -r HEAD -- " + PRODUCT + " | grep -Ev '/tests?/' | sha256sum | cut -c 1-12"),
+                shell(root, "git log -1 --format=%H -- " + SOURCES + " | cut -c 1-12"),
                 shell(root, "echo $(nproc) x $(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -n 1)"),
                 MachineInfo.totalMebibytes() / 1024,
                 shell(root, "uname -r"),
@@ -56,22 +55,20 @@ record Origin(String commit, String product, String processors, long memoryGib, 
         JsonFields machine = json.object("machine");
         return new Origin(
                 json.text("commit").orElse(""),
-                json.text("product").orElse(""),
                 machine.text("processors").orElse(""),
                 machine.number("memory_gib"),
                 machine.text("kernel").orElse(""),
                 json.object("versions").map());
     }
 
-    /** Describes what must be equal within a series and between compared cells. */
-    String platform() {
-        return processors + ", " + memoryGib + " GiB, MooseFS " + versions.get("moosefs");
+    /** Describes what must be equal for all trials of a result file. */
+    String describe() {
+        return "commit " + commit + " on " + processors + ", " + memoryGib + " GiB, MooseFS " + versions.get("moosefs");
     }
 
     Map<String, Object> toJson() {
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("commit", commit);
-        json.put("product", product);
         json.put("machine", Map.of("processors", processors, "memory_gib", memoryGib, "kernel", kernel));
         json.put("versions", versions);
         return json;

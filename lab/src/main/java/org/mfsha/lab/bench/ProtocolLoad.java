@@ -13,9 +13,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
-import java.util.stream.Stream;
 import org.mfsha.lab.Lab;
 import org.mfsha.moosefs.wire.ReservationClient;
 
@@ -25,7 +22,6 @@ import org.mfsha.moosefs.wire.ReservationClient;
  * mfsmaster and hide any difference. mfsmaster closes a connection that is silent for 10 s. Not thread-safe.
  */
 final class ProtocolLoad implements AutoCloseable {
-    private static final int NOP = 0;
     private static final int REGISTER = 400;
     private static final int GETATTR = 408;
     private static final int MKDIR = 418;
@@ -39,34 +35,23 @@ final class ProtocolLoad implements AutoCloseable {
     private static final int HEADER_BYTES = 8;
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(10);
 
-    /** An idle mfsmount sends a keep-alive every two to three seconds (mastercomm.c, 4.59.2). */
-    private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofMillis(2500);
-
     /** The requests of a connection. */
     private enum Operation {
         /** Gets the attributes of the root directory. */
         READ,
         /** Creates and removes a directory alternately. Each request writes one changelog entry. */
-        CHANGE,
-        /** Sends only keep-alives. */
-        IDLE
+        CHANGE
     }
 
     private final Selector selector = Selector.open();
     private final List<Connection> connections = new ArrayList<>();
-    private final List<Connection> idle = new ArrayList<>();
-    private final FutureTask<Void> keepAlives = new FutureTask<>(this::sendKeepAlives);
 
-    private final boolean countsChanges;
-
-    private ProtocolLoad(boolean countsChanges) throws IOException {
-        this.countsChanges = countsChanges;
-    }
+    private ProtocolLoad() throws IOException {}
 
     /** Opens connections, each with its own session, from the host {@code client1} to the virtual IP. */
     static ProtocolLoad connect(Lab lab, OverheadTrial.Load counts) throws IOException, InterruptedException {
         var master = new InetSocketAddress(Lab.VIRTUAL_IP, lab.spec().ports().clients());
-        var load = new ProtocolLoad(!counts.equals(OverheadTrial.READER_BESIDE_WRITER));
+        var load = new ProtocolLoad();
         try {
             return lab.host("client1").namespace().call(() -> load.open(master, counts));
         } catch (IOException failure) {
@@ -76,49 +61,27 @@ final class ProtocolLoad implements AutoCloseable {
     }
 
     private ProtocolLoad open(InetSocketAddress master, OverheadTrial.Load counts) throws IOException {
-        // mfsmaster accepts one connection per turn of its loop, so a burst of connections could overflow its backlog.
-        for (int i = 0; i < counts.idle(); i++) {
-            SelectionKey key = add(master, Operation.IDLE);
-            run(Duration.ZERO);
-            key.cancel();
-            idle.add(connections.removeLast());
-        }
         for (int i = 0; i < counts.readers() + counts.writers(); i++) {
             add(master, i < counts.readers() ? Operation.READ : Operation.CHANGE);
         }
         run(Duration.ZERO);
-        if (!idle.isEmpty()) {
-            Thread.ofPlatform().daemon().name("keep-alives").start(keepAlives);
-        }
         return this;
     }
 
-    private SelectionKey add(InetSocketAddress master, Operation operation) throws IOException {
+    private void add(InetSocketAddress master, Operation operation) throws IOException {
         var connection = new Connection(SocketChannel.open(master), operation);
         connections.add(connection);
-        return connection
+        connection
                 .channel
                 .setOption(StandardSocketOptions.TCP_NODELAY, true)
                 .configureBlocking(false)
                 .register(selector, SelectionKey.OP_READ, connection);
     }
 
-    /** Serves one idle connection after another at even intervals, until it is interrupted or a connection fails. */
-    private Void sendKeepAlives() throws IOException, InterruptedException {
-        long stepNanos = KEEP_ALIVE_INTERVAL.toNanos() / idle.size();
-        long startNanos = System.nanoTime();
-        for (int step = 0; ; step++) {
-            Thread.sleep(Duration.ofNanos(startNanos + step * stepNanos - System.nanoTime()));
-            Connection connection = idle.get(step % idle.size());
-            connection.receiveReply(); // This discards mfsmaster's keep-alives.
-            connection.sendNext();
-        }
-    }
-
     /**
      * Sends requests for this time, waits for the outstanding replies, and returns the number of replies.
      *
-     * @throws IOException if mfsmaster refuses a request, does not reply, or has closed an idle connection
+     * @throws IOException if mfsmaster refuses a request, or does not reply
      */
     long run(Duration duration) throws IOException {
         long endNanos = System.nanoTime() + duration.toNanos();
@@ -135,7 +98,7 @@ final class ProtocolLoad implements AutoCloseable {
             for (SelectionKey key : selector.selectedKeys()) {
                 var connection = (Connection) key.attachment();
                 if (connection.receiveReply()) {
-                    replies += countsChanges || connection.operation == Operation.READ ? 1 : 0;
+                    replies++;
                     if (overdueNanos < 0) {
                         connection.sendNext();
                     } else {
@@ -145,18 +108,13 @@ final class ProtocolLoad implements AutoCloseable {
             }
             selector.selectedKeys().clear();
         }
-        if (keepAlives.state() == Future.State.FAILED) {
-            throw new IOException("an idle connection failed", keepAlives.exceptionNow());
-        }
         return replies;
     }
 
     @Override
     public void close() throws IOException {
-        keepAlives.cancel(true);
         selector.close();
-        for (Connection connection :
-                Stream.concat(connections.stream(), idle.stream()).toList()) {
+        for (Connection connection : connections) {
             connection.channel.close();
         }
     }
@@ -181,8 +139,6 @@ final class ProtocolLoad implements AutoCloseable {
         void sendNext() throws IOException {
             if (request < 0) {
                 request = REGISTER;
-            } else if (operation == Operation.IDLE) {
-                request = NOP;
             } else if (operation == Operation.READ) {
                 request = GETATTR;
             } else {
@@ -196,7 +152,6 @@ final class ProtocolLoad implements AutoCloseable {
                     output.putInt(1).put((byte) 0); // An empty mount point.
                     output.putInt(2).put((byte) '/').put((byte) 0);
                 }
-                case NOP -> output.putInt(0); // msgid
                 case GETATTR -> putInode();
                 case MKDIR -> {
                     putName();

@@ -16,7 +16,7 @@ import org.mfsha.lab.load.ColdFiles;
 import org.mfsha.lab.system.Commands;
 
 /**
- * Runs {@link RecoveryTrial}s one after another. Consecutive trials of mfsha at one size share a cluster, as long as it
+ * Runs the {@link RecoveryTrial}s of one tool and size. Consecutive trials of mfsha share a cluster, as long as it
  * recovers and has enough untouched files. The other tools get a new cluster for each trial, because their failed
  * master does not rejoin without an operator. Not thread-safe.
  */
@@ -33,16 +33,7 @@ final class RecoverySeries implements AutoCloseable {
     private final Path logs;
     private Optional<Cluster> current = Optional.empty();
 
-    /** A running cluster and the trial for which it was created. */
-    private record Cluster(Trial first, SystemUnderTest system, LabCleanup guard, ColdFiles files) {
-        boolean matches(Trial trial) {
-            return first.tool() == trial.tool()
-                    && first.files() == trial.files()
-                    && first.chunkservers() == trial.chunkservers()
-                    && first.mounts() == trial.mounts()
-                    && first.profile() == trial.profile();
-        }
-    }
+    private record Cluster(SystemUnderTest system, LabCleanup guard, ColdFiles files) {}
 
     /**
      * @param specs provides an unused lab of a trial's size
@@ -90,13 +81,11 @@ final class RecoverySeries implements AutoCloseable {
     }
 
     private Cluster prepareCluster(Trial trial) throws IOException, InterruptedException, TimeoutException {
-        if (current.filter(cluster -> cluster.matches(trial)).isEmpty()) {
-            close();
+        if (current.isEmpty()) {
             SystemUnderTest system = SystemUnderTest.prepare(trial.tool(), specs.apply(trial));
             LabSpec spec = system.lab().spec();
             LabCleanup guard = LabCleanup.register(system.lab(), logs.resolve(trial.toString()));
-            current = Optional.of(new Cluster(trial, system, guard, new ColdFiles(spec.installation())));
-            trial.profile().assign(system.lab());
+            current = Optional.of(new Cluster(system, guard, new ColdFiles(spec.installation())));
             system.start(spec.scaled(READY_TIMEOUT));
         }
         Cluster cluster = current.orElseThrow();

@@ -5,22 +5,18 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.RecoveryWait;
-import org.mfsha.lab.bench.Trial.Case;
-import org.mfsha.lab.bench.Trial.Tool;
-import org.mfsha.lab.experiment.Percentiles;
 import org.mfsha.lab.load.ColdFiles;
 import org.mfsha.lab.load.ColdLoad;
 import org.mfsha.lab.load.ColdReport;
 import org.mfsha.lab.load.DualTimestamp;
 
 /**
- * Injects one fault under a {@link ColdLoad} and observes the cluster until recovery has ended.
+ * Powers the leader off under a {@link ColdLoad} and observes the cluster until recovery has ended.
  *
  * @param system the system under test; it must have a leader and a standby, and all chunks must be registered
  * @param leader the host that fails
@@ -71,7 +67,6 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, ColdFiles files, Strin
         result.put("operations", affected.operations().size());
         result.put("slowest_before_fault_ms", all.before(fault.nanos()).slowestMillis());
         result.put("slowest_ms", affected.slowestMillisByKind());
-        result.put("slowest_by_second_ms", affected.slowestMillisBySecond(fault.nanos()));
         result.put("errors", all.errors());
         result.put("unfinished", affected.unfinished());
         result.put("available_memory_mib", MachineInfo.availableMebibytes());
@@ -80,18 +75,15 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, ColdFiles files, Strin
             affected.writtenChunksByCopies(lab.hosts(HostKind.CLIENT).getFirst())
                     .forEach((count, chunks) -> copies.put(count.toString(), chunks));
             result.put("written_chunks_by_copies", copies);
-            system.takeoverTimes(fault, successor)
-                    .ifPresent(times -> result.put("listening_ms", Math.round(times.listeningMillis())));
         }
         return new Result(timedOut.isEmpty() ? Result.Outcome.OK : Result.Outcome.TIMED_OUT, result, timedOut);
     }
 
-    private DualTimestamp inject(Map<String, Object> result)
-            throws IOException, InterruptedException, TimeoutException {
+    private DualTimestamp inject(Map<String, Object> result) throws IOException, InterruptedException {
         awaitPhase(trial.run());
         DualTimestamp fault = DualTimestamp.now();
         result.put("phase_ms", fault.epochMillis() % SECOND_MILLIS);
-        system.inject(trial.fault(), leader);
+        system.lab().powerOff(leader);
         return fault;
     }
 
@@ -105,23 +97,8 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, ColdFiles files, Strin
         Lab lab = system.lab();
         Duration timeout = lab.spec().scaled(STAGE_TIMEOUT);
         system.awaitServing(successor, timeout);
-        if (trial.tool() == Tool.MFSHA && trial.fault() != Case.HOST_LOSS) {
-            // The old leader now reloads the metadata to become a standby. On a host of its own, that would not
-            // take CPU time from the new master and the clients.
-            lab.powerOff(leader);
-        }
         List<RecoveryWait.Progress> progress = RecoveryWait.awaitRegistration(lab, timeout);
         result.put("registered_ms", millisSince(fault, progress.getLast().nanos()));
-        // One pair of time and unregistered copies per second is enough to see the rate.
-        Map<Long, List<Long>> bySecond = new TreeMap<>();
-        for (RecoveryWait.Progress step : progress) {
-            long millis = millisSince(fault, step.nanos());
-            bySecond.put(millis / SECOND_MILLIS, List.of(millis, step.unregisteredCopies()));
-        }
-        result.put("unregistered_copies_at_ms", List.copyOf(bySecond.values()));
-        List<Long> replies =
-                progress.stream().map(step -> step.replyNanos() / 1000).toList();
-        result.put("median_master_reply_us", Math.round(Percentiles.of(replies).median()));
         RecoveryWait.awaitAgent(lab, timeout);
         result.put("recovered_ms", millisSince(fault, System.nanoTime()));
     }

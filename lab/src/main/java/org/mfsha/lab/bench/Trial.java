@@ -1,14 +1,13 @@
 package org.mfsha.lab.bench;
 
 import java.util.Locale;
-import org.mfsha.lab.HostProfile;
 
 /**
- * Describes one measurement of the stall that a fault causes.
+ * Describes one measurement of the stall that the loss of the leader's host causes.
  *
- * @param run the number within the series, starting at 1
+ * @param run the number within the cell, starting at 1
  */
-record Trial(int run, Tool tool, Case fault, long files, int chunkservers, int mounts, HostProfile profile) {
+record Trial(int run, Tool tool, long files) {
     /** A failover tool to compare. */
     enum Tool {
         /** mfsha with its built-in election. */
@@ -34,7 +33,6 @@ record Trial(int run, Tool tool, Case fault, long files, int chunkservers, int m
     /** Returns the name of the trial's log directory. */
     @Override
     public String toString() {
-        return id(tool) + "-" + id(fault) + "-" + files + "-" + chunkservers + "cs-" + mounts + "mnt-" + id(profile)
-                + "-" + run;
+        return id(tool) + "-" + files + "-" + run;
     }
 }

@@ -7,44 +7,42 @@ import java.util.Map;
 import org.mfsha.lab.control.JsonFields;
 
 /**
- * Holds one line of a cell's file.
+ * Holds one line of the {@link ResultFile}.
  *
- * @param planned the number of results that complete the series; the cell may have another number today
- * @param renewal the selection of cells for which {@code NEW=1} started the series; otherwise empty
+ * @param trial the number within the cell, starting at 1; a failed trial has the same number as its repetition
+ * @param planned the number of results that complete the cell
  * @param seconds the duration of the trial, including the set-up that it needed
  */
-record TrialRecord(
-        int series, int trial, int planned, String renewal, Instant at, Origin origin, double seconds, Result result) {
-    /** Reads a record. Throws {@link IllegalArgumentException} if it lacks a number or a valid outcome. */
+record TrialRecord(String cell, int trial, int planned, Instant at, Origin origin, double seconds, Result result) {
+    /**
+     * Reads a record. Throws {@link IllegalArgumentException} if it lacks a cell, a number or a valid outcome, and
+     * {@link java.time.DateTimeException} for an invalid time.
+     */
     static TrialRecord of(JsonFields json) {
-        if (json.number("series") < 1 || json.number("trial") < 1 || json.number("planned") < 1) {
-            throw new IllegalArgumentException("series, trial and planned must be at least 1");
+        if (json.number("trial") < 1 || json.number("planned") < 1) {
+            throw new IllegalArgumentException("trial and planned must be at least 1");
         }
         return new TrialRecord(
-                (int) json.number("series"),
+                json.text("cell").orElseThrow(() -> new IllegalArgumentException("the cell is missing")),
                 (int) json.number("trial"),
                 (int) json.number("planned"),
-                json.text("renewal").orElse(""),
                 Instant.ofEpochMilli(json.instant("at")),
                 Origin.of(json),
                 json.decimal("seconds").orElse(0.0),
                 Result.of(json));
     }
 
-    Map<String, Object> toJson(Cell cell) {
+    /** Returns the record with the kind and the parameters of its cell, which only the report reads. */
+    Map<String, Object> toJson(Cell definition) {
         Map<String, Object> json = new LinkedHashMap<>();
-        json.put("cell", cell.name());
-        json.put("kind", cell.kind());
-        json.put("series", series);
+        json.put("cell", cell);
+        json.put("kind", definition.kind());
         json.put("trial", trial);
         json.put("planned", planned);
-        if (!renewal.isEmpty()) {
-            json.put("renewal", renewal);
-        }
         json.put("at", at.truncatedTo(ChronoUnit.SECONDS).toString());
         json.putAll(origin.toJson());
         json.put("seconds", seconds);
-        json.put("parameters", cell.parameters());
+        json.put("parameters", definition.parameters());
         json.putAll(result.toJson());
         return json;
     }

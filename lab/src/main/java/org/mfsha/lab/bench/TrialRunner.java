@@ -1,7 +1,6 @@
 package org.mfsha.lab.bench;
 
 import java.io.BufferedReader;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
@@ -22,7 +21,6 @@ import org.mfsha.lab.LabCleanup;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.control.JsonFields;
 import org.mfsha.lab.experiment.Chaos;
-import org.mfsha.lab.experiment.Demo;
 import org.mfsha.lab.experiment.Experiment;
 import org.mfsha.lab.experiment.Losses;
 import org.mfsha.lab.system.Commands;
@@ -52,11 +50,7 @@ public final class TrialRunner extends Experiment {
         PrintStream replies = System.out;
         System.setOut(System.err);
         Commands.prepare();
-        series = new RecoverySeries(
-                trial -> nextCluster()
-                        .withHosts(2, 1, trial.chunkservers(), trial.mounts())
-                        .withFiles(trial.files()),
-                output());
+        series = new RecoverySeries(trial -> nextCluster().withHosts(2, 1, 4, 2).withFiles(trial.files()), output());
         BlockingQueue<String> requests = new LinkedBlockingQueue<>();
         Thread.ofPlatform().daemon().name("requests").start(() -> {
             try {
@@ -93,106 +87,17 @@ public final class TrialRunner extends Experiment {
         return waits.get().run(trial);
     }
 
-    Result large(LargeSiteTrial trial, int run, boolean measuresCpu)
-            throws IOException, InterruptedException, TimeoutException {
-        Map<String, Object> results = newResults();
-        for (String system : systems(run)) {
-            LabSpec spec = LargeSiteTrial.spec(clusterFor(system), system.equals(ComparedClusters.PLAIN));
-            try (LabCleanup cluster = guard(Lab.up(spec), "large-" + trial.mounts() + "-" + system + "-" + run)) {
-                results.put(system, trial.run(cluster.lab(), run, measuresCpu));
-            }
-        }
-        return Result.ok(results);
-    }
-
-    /** Plain MooseFS needs more than two minutes for its trial, so each system has its own cell. */
-    Result deadHost(String system, int run) throws IOException, InterruptedException, TimeoutException {
-        Lab lab = DeadHostTrial.start(nextCluster(), system.equals(ComparedClusters.PLAIN));
-        try (LabCleanup cluster = guard(lab, "dead-host-" + system + "-" + run)) {
-            return Result.ok(new DeadHostTrial(cluster.lab()).run());
-        }
-    }
-
-    Result lateMounts(int run) throws IOException, InterruptedException, TimeoutException {
-        List<LabCleanup> clusters = new ArrayList<>();
-        try {
-            Map<String, Lab> labs = new LinkedHashMap<>();
-            for (String system : systems(run)) {
-                LabSpec spec = LateMountTrial.spec(clusterFor(system), system.equals(ComparedClusters.PLAIN));
-                clusters.add(guard(Lab.up(spec), "late-mounts-" + system + "-" + run));
-                labs.put(system, clusters.getLast().lab());
-            }
-            Map<String, Object> results = newResults();
-            results.putAll(LateMountTrial.run(labs));
-            return Result.ok(results);
-        } finally {
-            for (LabCleanup cluster : clusters) {
-                cluster.close();
-            }
-        }
-    }
-
-    /** Returns the names of the compared clusters. Every other trial reverses their order. */
-    private static List<String> systems(int run) {
-        List<String> systems = baseline().isPresent()
-                ? List.of(ComparedClusters.PLAIN, ComparedClusters.BASELINE, ComparedClusters.MFSHA)
-                : List.of(ComparedClusters.PLAIN, ComparedClusters.MFSHA);
-        return run % 2 == 0 ? systems.reversed() : systems;
-    }
-
-    private LabSpec clusterFor(String system) {
-        return system.equals(ComparedClusters.BASELINE)
-                ? nextCluster().withAgentProgram(baseline().orElseThrow().resolve("bin/mfsha"))
-                : nextCluster();
-    }
-
-    /** Returns a modifiable map that names the commit of the baseline, if there is one. */
-    private static Map<String, Object> newResults() throws IOException, InterruptedException {
-        Map<String, Object> results = new LinkedHashMap<>();
-        Optional<Path> baseline = baseline();
-        if (baseline.isPresent()) {
-            results.put("baseline_commit", ComparedClusters.commit(baseline.get()));
-        }
-        return results;
-    }
-
-    private static Optional<Path> baseline() {
+    /** Returns the built checkout of an earlier commit with which the overhead is compared, if there is one. */
+    static Optional<Path> baseline() {
         return Optional.ofNullable(System.getenv("MFSHA_BASELINE"))
                 .map(Path::of)
                 .map(Path::toAbsolutePath);
     }
 
-    /** Runs only mfsha, at a size at which plain MooseFS may not recover. */
-    Result limit(LargeSiteTrial trial, String cell) throws IOException, InterruptedException, TimeoutException {
-        try (LabCleanup cluster = guard(Lab.up(LargeSiteTrial.spec(nextCluster(), false)), cell)) {
-            return Result.ok(trial.run(cluster.lab(), 1, false));
-        }
-    }
-
-    Result demo(long files) {
-        ByteArrayOutputStream buffer = new ByteArrayOutputStream();
-        System.setOut(new PrintStream(buffer, true, StandardCharsets.UTF_8));
-        int status;
-        try {
-            status = new CommandLine(new Demo()).execute("--files=" + files);
-        } finally {
-            System.setOut(System.err);
-        }
-        String transcript = buffer.toString(StandardCharsets.UTF_8);
-        return status == 0
-                ? Result.ok(Map.of("transcript", transcript))
-                : Result.failed("the demo did not pass:\n" + transcript);
-    }
-
-    /**
-     * Violations and clusters that did not recover are part of the result.
-     *
-     * @param option the option of {@link Losses} that selects the fault
-     */
-    Result losses(String option, boolean synchronous, int faults) throws IOException {
+    /** Runs {@link Losses}. Violations and clusters that did not recover are part of the result. */
+    Result losses(int faults) throws IOException {
         Path directory = output().resolve("losses-" + nextCluster().name());
-        new CommandLine(new Losses())
-                .execute("--output=" + directory, "--synchronous=" + synchronous, option + "=" + faults);
+        new CommandLine(new Losses()).execute("--output=" + directory, "--faults=" + faults);
         List<Map<String, Object>> records = new ArrayList<>();
         for (String line : Files.readAllLines(directory.resolve("takeovers.jsonl"))) {
             records.add(Json.parseObject(line));
@@ -206,21 +111,16 @@ public final class TrialRunner extends Experiment {
                 : Result.failed("the faults could not be completed: " + records);
     }
 
-    /**
-     * Runs {@link Chaos}, and returns the errors and delays of each round. Violations are part of the result.
-     *
-     * @param faults the kinds of faults, separated by commas
-     */
-    Result site(boolean plain, String faults, double minutes, int trial) throws IOException {
+    /** Runs {@link Chaos}, and returns the errors and delays of each round. Violations are part of the result. */
+    Result site(int trial) throws IOException {
         Path directory = output().resolve("site-" + nextCluster().name());
         long seed = 2L * HostProfile.values().length * trial; // This selects the plain host profile and ext4.
         new CommandLine(new Chaos())
                 .execute(
                         "--output=" + directory,
                         "--seed=" + seed,
-                        "--only=" + faults,
-                        "--minutes=" + minutes,
-                        "--plain=" + plain,
+                        "--only=HOST_LOST,SWITCHOVER",
+                        "--minutes=1.5",
                         "--slow"); // Without a value, no activity is slowed. The seed would otherwise choose some.
         JsonFields summary = JsonFields.of(Json.parseObject(Files.readString(directory.resolve("summary.json"))));
         if (!summary.texts("broken").isEmpty()) {
@@ -244,40 +144,22 @@ public final class TrialRunner extends Experiment {
         return json;
     }
 
-    Result sizes(long files) throws IOException, InterruptedException, TimeoutException {
-        try (LabCleanup cluster =
-                guard(Lab.up(nextCluster().withHosts(2, 1, 4, 2).withFiles(files)), "sizes-" + files)) {
-            return Result.ok(Map.of("measured", new Sizes().measure(cluster.lab())));
-        }
-    }
-
-    Result protection(long files) throws IOException, InterruptedException, TimeoutException {
-        try (LabCleanup cluster = guard(Lab.up(nextCluster().withFiles(files)), "protection-" + files)) {
-            return new ProtectionTrial(cluster.lab()).run();
-        }
-    }
-
-    Result retryErrors(String system) throws IOException, InterruptedException, TimeoutException {
-        try (LabCleanup cluster = guard(RetryErrorTrial.startLab(nextCluster(), system), "retry-errors")) {
-            return new RetryErrorTrial(cluster.lab(), system.equals(RetryErrorTrial.UCARP)).run();
-        }
-    }
-
     /** All trials of a process share their clusters, because an agent needs minutes to compile its periodic tasks. */
-    Result overhead(boolean delayed) throws IOException, InterruptedException, TimeoutException {
+    Result overhead() throws IOException, InterruptedException, TimeoutException {
         if (overhead.isEmpty()) {
-            ComparedClusters clusters = startCompared("overhead", 0, delayed ? Network.DELAYED : Network.DIRECT);
-            overhead = Optional.of(new OverheadTrial(clusters));
+            overhead = Optional.of(new OverheadTrial(startCompared("overhead", 0)));
         }
-        return delayed ? overhead.get().runDelayed() : overhead.get().run();
+        return overhead.get().run();
     }
 
     /** All trials of a process share their clusters, as those of {@link #overhead} do. */
-    Result applications(ApplicationTrial.Programs programs, Network network)
-            throws IOException, InterruptedException, TimeoutException {
+    Result applications() throws IOException, InterruptedException, TimeoutException {
         if (applications.isEmpty()) {
-            ComparedClusters clusters = startCompared("applications", 1, network);
-            applications = Optional.of(ApplicationTrial.prepare(clusters, programs, output()));
+            ComparedClusters clusters = startCompared("applications", 1);
+            for (Lab lab : clusters.labs().values()) {
+                Network.delay(lab);
+            }
+            applications = Optional.of(ApplicationTrial.prepare(clusters, output()));
         }
         return applications.get().run();
     }
@@ -288,8 +170,7 @@ public final class TrialRunner extends Experiment {
      *
      * @param metaloggers the number of metaloggers in the plain cluster
      */
-    ComparedClusters startCompared(String cell, int metaloggers, Network network)
-            throws IOException, InterruptedException, TimeoutException {
+    private ComparedClusters startCompared(String cell, int metaloggers) throws IOException, InterruptedException {
         Optional<Path> baseline = baseline();
         Map<String, LabSpec> specs = new LinkedHashMap<>();
         specs.put(ComparedClusters.MFSHA, nextCluster().withHosts(2, 1, 2, 1));
@@ -304,7 +185,6 @@ public final class TrialRunner extends Experiment {
             labs.put(
                     spec.getKey(),
                     guard(Lab.up(spec.getValue()), cell + "-" + spec.getKey()).lab());
-            network.applyTo(labs.get(spec.getKey()));
         }
         return new ComparedClusters(labs, baseline);
     }

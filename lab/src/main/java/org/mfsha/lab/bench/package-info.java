@@ -1,16 +1,16 @@
 /**
- * Implements {@code make bench}, which compares mfsha with the failover setups that operators build without it.
+ * Implements {@code make bench}, which measures the figures of {@code docs/reference/benchmarks.md}.
  *
- * <p>{@code Cells} lists the measurements. {@code CellFiles} stores their trials, and {@code Planner} derives the next
- * trial from these records alone. {@code Bench} is the command; it enforces the time limit by measuring in a separate
- * process, {@code TrialRunner}. {@code scripts/bench-report} generates the documents from the files.
+ * <p>{@code Cells} lists the measurements. {@code ResultFile} stores their trials, all from one commit and one machine,
+ * and {@code Planner} derives the next trial from these records alone. {@code Bench} is the command; it enforces the
+ * time limit by measuring in a separate process, {@code TrialRunner}. {@code scripts/bench-report} generates the
+ * documents from the file.
  *
  * <p>{@code WaitTrial} times every kind of call in one fault, and {@code WaitSeries} runs it for each fault in turn.
- * {@code RecoverySeries} provides and reuses clusters, and {@code RecoveryTrial} injects one fault under an
- * open-loop load on cold files. {@code OverheadTrial} compares mfsha's throughput with a plain mfsmaster's,
- * {@code ApplicationTrial} does the same for programs on a mount, and {@code Sizes} measures the resources that mfsha
- * needs. {@code RetryErrorTrial} counts the false errors after crashes. {@code Network} delays the links for these
- * trials, because a lab without delay hides the cost of waiting for the standby.
+ * {@code RecoverySeries} provides and reuses large clusters, and {@code RecoveryTrial} powers their leader off under an
+ * open-loop load on cold files. {@code OverheadTrial} compares mfsha's throughput with a plain mfsmaster's, and
+ * {@code ApplicationTrial} does the same for programs on a mount. {@code Network} delays the links for the latter,
+ * because a lab without delay hides the cost of waiting for the standby.
  *
  * <p>Trials access a tool only through {@code SystemUnderTest}. Each tool is configured as an operator would configure
  * it. {@code MfshaSystem} has the default settings. {@code ScriptedSystem} is the traditional setup; its scripts are

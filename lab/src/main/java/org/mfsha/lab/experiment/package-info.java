@@ -4,7 +4,7 @@
  *
  * <p>{@link org.mfsha.lab.experiment.Experiment} is the base class: it creates and removes the clusters, saves their
  * logs and prints the progress. Its subclasses are {@link org.mfsha.lab.experiment.Demo} (four steps, explained for a
- * new user), {@link org.mfsha.lab.experiment.Losses} (a few kinds of faults, repeated hundreds of times),
+ * new user), {@link org.mfsha.lab.experiment.Losses} (repeated losses of the leader's host),
  * {@link org.mfsha.lab.experiment.Chaos} (all kinds of faults, in a random schedule generated from a seed) and the
  * benchmarks in the package {@code bench} (mfsha compared with other tools).
  *

@@ -15,12 +15,6 @@ public record Anomaly(FileOperation operation, long writtenNanos, long acknowled
         this(operation, acknowledgedNanos, acknowledgedNanos, finding);
     }
 
-    /** Returns whether this is a finding in a file written with {@code O_APPEND}; other writes have a known content. */
-    public boolean isAppendedLine() {
-        return operation.kind() == FileOperation.Kind.APPEND
-                && operation.content().isEmpty();
-    }
-
     @Override
     public String toString() {
         return operation + ": " + finding;

@@ -48,11 +48,10 @@ class LargeSiteLabTest {
     private record Attempt(long openedAt, long closedAt, Set<Integer> types) {}
 
     @ParameterizedTest
-    @EnumSource(Trial.Case.class)
-    void allMountsComeThroughATakeover(Trial.Case fault) throws Exception {
+    @EnumSource(LargeSiteTrial.Fault.class)
+    void allMountsComeThroughATakeover(LargeSiteTrial.Fault fault) throws Exception {
         try (Lab lab = Lab.up(LargeSiteTrial.spec(Cluster.spec(), false))) {
-            Map<String, Object> result =
-                    new LargeSiteTrial(fault, MOUNTS, EmulatedMounts.HOLDER_FILES, 5, 50).run(lab, 1, false);
+            Map<String, Object> result = new LargeSiteTrial(fault, MOUNTS, EmulatedMounts.HOLDER_FILES, 5, 50).run(lab);
 
             System.out.println(fault + ": " + result);
             assertThat(lab.incidents()).isEmpty();

@@ -17,19 +17,25 @@ import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.VerificationOutcome;
 import org.mfsha.lab.system.Json;
 
-/** Tests how the {@link Losses} experiment plans faults and evaluates their results. */
+/** Tests how {@link Losses} and {@link RoundResult} evaluate lost operations and errors. */
 class LossesTest {
     private static final long FAULT_NANOS = TimeUnit.SECONDS.toNanos(100);
     private static final FileOperation CREATE = FileOperation.on(FileOperation.Kind.CREATE, "d/f");
     private static final FileOperation RENAME = FileOperation.rename("d/f", "d/g");
 
     @Test
-    void permitsLossAfterHostFailure() {
+    void benchmarkRejectsEveryLoss() {
+        assertThat(benchmarkResult(List.of(), missing(CREATE, 3)).violations()).isNotEmpty();
+        assertThat(benchmarkResult(List.of()).violations()).isEmpty();
+    }
+
+    @Test
+    void acceptsAPermittedLoss() {
         assertThat(result(FaultKind.HOST_LOST, missing(CREATE, 3)).violations()).isEmpty();
     }
 
     @Test
-    void rejectsLossAfterProcessCrash() {
+    void rejectsAnyOtherLoss() {
         assertThat(result(FaultKind.MASTER_KILLED, missing(CREATE, 3)).violations())
                 .isNotEmpty();
         assertThat(result(FaultKind.AGENT_KILLED, missing(CREATE, 3)).violations())
@@ -87,53 +93,21 @@ class LossesTest {
     }
 
     @Test
-    void permitsLossOfAppendedLineOnlyAroundAHostLoss() {
-        assertThat(result(FaultKind.HOST_LOST, lostLine(-5, 2000)).violations()).isEmpty();
-        assertThat(result(FaultKind.HOST_LOST, lostLine(1000, 2000)).violations())
-                .hasSize(1);
-        assertThat(result(FaultKind.HOST_LOST, lostLine(-2000, -1000)).violations())
-                .hasSize(1);
-        assertThat(result(FaultKind.SWITCHOVER, lostLine(-5, 2000)).violations())
-                .hasSize(1);
-    }
-
-    @Test
     void writesEachTakeoverImmediatelyWithErrorsByErrno(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("takeovers.jsonl"), "an earlier run\n");
         List<String> errors = List.of("APPEND f: java.io.IOException: Input/output error", "READ f: unusual");
-        RoundResult result =
-                result(FaultKind.SWITCHOVER, errors, List.of(), List.of()).with(new AppendCounts(70, 3, 2, 0, 0, 0, 1));
+        RoundResult result = benchmarkResult(errors).with(new AppendCounts(70, 3, 2, 0, 0, 0, 1));
 
-        new TakeoverLog(file, Map.of("planned", 300)).takeover(1, FaultKind.SWITCHOVER.label(), result);
+        new TakeoverLog(file, Map.of("planned", 300)).takeover(1, FaultKind.HOST_LOST.label(), result);
 
         List<String> records = Files.readAllLines(file);
         assertThat(records).hasSize(2);
         assertThat(Json.parseObject(records.getLast()))
-                .containsEntry("kind", "switchover")
+                .containsEntry("kind", "host-lost")
                 .containsEntry("lines_acknowledged", 70)
                 .containsEntry("lines_lost", 3)
                 .containsEntry("errors_by_errno", Map.of("EIO", 2, "other", 2))
                 .containsKey("worst_operation_ms");
-    }
-
-    @Test
-    void planInterleavesFaultKindsEvenly() {
-        assertThat(Losses.plan(Map.of(FaultKind.MASTER_KILLED, 4, FaultKind.AGENT_KILLED, 0, FaultKind.HOST_LOST, 2)))
-                .containsExactly(
-                        FaultKind.MASTER_KILLED,
-                        FaultKind.HOST_LOST,
-                        FaultKind.MASTER_KILLED,
-                        FaultKind.MASTER_KILLED,
-                        FaultKind.HOST_LOST,
-                        FaultKind.MASTER_KILLED);
-    }
-
-    private static Anomaly lostLine(long writtenMillis, long acknowledgedMillis) {
-        return new Anomaly(
-                FileOperation.on(FileOperation.Kind.APPEND, "d/log"),
-                FAULT_NANOS + TimeUnit.MILLISECONDS.toNanos(writtenMillis),
-                FAULT_NANOS + TimeUnit.MILLISECONDS.toNanos(acknowledgedMillis),
-                "is lost");
     }
 
     private static Anomaly missing(FileOperation operation, long millisBefore) {
@@ -144,10 +118,17 @@ class LossesTest {
         return result(kind, List.of(), List.of(missing), List.of());
     }
 
+    private static RoundResult benchmarkResult(List<String> errors, Anomaly... missing) {
+        LoadStats figures = new LoadStats(10, 0, errors, 0, 0, "none");
+        return Losses.result("m1", FAULT_NANOS, new VerificationOutcome(List.of(missing), List.of()), figures, figures);
+    }
+
+    /** Permits losses after a host loss, as the experiments with asynchronous replication do. */
     private static RoundResult result(
             FaultKind kind, List<String> errors, List<Anomaly> missing, List<FileOperation> hanging) {
         LoadStats figures = new LoadStats(10, 0, errors, 0, 0, "none");
-        return Losses.result(
-                kind, false, "m1", FAULT_NANOS, new VerificationOutcome(missing, hanging), figures, figures);
+        var outcome = new VerificationOutcome(missing, hanging);
+        return RoundResult.of(
+                kind.label(), "m1", FAULT_NANOS, outcome, figures, figures, _ -> kind == FaultKind.HOST_LOST);
     }
 }
