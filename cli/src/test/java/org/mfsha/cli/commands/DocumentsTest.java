@@ -45,12 +45,22 @@ final class DocumentsTest {
     static List<Path> documents() throws IOException {
         try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
             return Stream.concat(
-                            Stream.of("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md")
+                            Stream.of(
+                                            "README.md",
+                                            "ARCHITECTURE.md",
+                                            "CONTRIBUTING.md",
+                                            "SECURITY.md",
+                                            "native/README.md")
                                     .map(Path::of),
                             files.map(ROOT::relativize).sorted())
                     .filter(file -> file.toString().endsWith(".md"))
                     .toList();
         }
+    }
+
+    /** Adds the changelog, which may name commands of earlier releases. */
+    static Stream<Path> linkedDocuments() throws IOException {
+        return Stream.concat(documents().stream(), Stream.of(Path.of("CHANGELOG.md")));
     }
 
     private static String text(Path document) throws IOException {
@@ -102,7 +112,7 @@ final class DocumentsTest {
     }
 
     @ParameterizedTest
-    @MethodSource("documents")
+    @MethodSource("linkedDocuments")
     void relativeLinksAndAnchorsResolve(Path document) throws Exception {
         List<String> broken = new ArrayList<>();
         for (MatchResult match : matches(LINK, text(document)).toList()) {
