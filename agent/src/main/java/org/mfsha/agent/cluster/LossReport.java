@@ -21,7 +21,7 @@ import org.mfsha.node.status.TakeoverRecord;
 final class LossReport {
     private static final Logger LOG = System.getLogger(LossReport.class.getName());
     private static final String HEADER = "mfsha acknowledged-losses 1";
-    static final String ACKNOWLEDGE = "; then run `mfsha history --acknowledge` on this node";
+    private static final String ACKNOWLEDGE = "; then run `mfsha history --acknowledge` on this node";
 
     private final Path file;
     private volatile Set<String> acknowledged;
@@ -46,15 +46,20 @@ final class LossReport {
 
     /** Returns the losses of these takeovers that are not acknowledged. Does not block. */
     List<Problem> problems(List<TakeoverRecord> takeovers) {
+        return unacknowledged(takeovers)
+                .map(problem -> problem.withRemedy(problem.remedy() + ACKNOWLEDGE))
+                .toList();
+    }
+
+    private Stream<Problem> unacknowledged(List<TakeoverRecord> takeovers) {
         return losses(takeovers)
                 .filter(loss -> !acknowledged.contains(loss.key()))
-                .map(Loss::problem)
-                .toList();
+                .map(Loss::problem);
     }
 
     /** Durably acknowledges all losses of these takeovers, and returns those that were still listed. */
     synchronized List<Problem> acknowledge(List<TakeoverRecord> takeovers) throws IOException {
-        List<Problem> listed = problems(takeovers);
+        List<Problem> listed = unacknowledged(takeovers).toList();
         List<String> lines = Stream.concat(Stream.of(HEADER), losses(takeovers).map(Loss::key))
                 .toList();
         DurableFile.rewrite(file, lines);
@@ -79,7 +84,7 @@ final class LossReport {
                             Problem.CLUSTER,
                             count + (count == 1 ? " changelog entry was" : " changelog entries were")
                                     + " lost in the takeover of epoch " + epoch,
-                            "run `mfsha history --lost " + epoch + "` for details" + ACKNOWLEDGE)));
+                            "run `mfsha history --lost " + epoch + "` for details")));
         }
         if (takeover.wasStartedWithoutProof()) { // The host with the entries may never return.
             return Optional.of(new Loss(
@@ -87,7 +92,7 @@ final class LossReport {
                     ProblemId.CHANGES_LOST.problem(
                             Problem.CLUSTER,
                             "the last changes before the takeover of epoch " + epoch + " may have been lost",
-                            "check the files that were written last" + ACKNOWLEDGE)));
+                            "check the files that were written last")));
         }
         return Optional.empty();
     }
@@ -100,6 +105,6 @@ final class LossReport {
                         ProblemId.CHUNKS_REVERTED.problem(
                                 Problem.CLUSTER,
                                 chunks.warning(takeover.leader()),
-                                "check these files, or restore them from a backup" + ACKNOWLEDGE)));
+                                "check these files, or restore them from a backup")));
     }
 }

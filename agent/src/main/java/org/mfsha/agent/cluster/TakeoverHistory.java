@@ -303,9 +303,7 @@ public final class TakeoverHistory {
         List<Problem> listed = report.acknowledge(all());
         return listed.isEmpty()
                 ? "No loss is listed on this node."
-                : listed.stream()
-                        .map(loss -> "Acknowledged: " + loss.message().replace(LossReport.ACKNOWLEDGE, ""))
-                        .collect(Collectors.joining("\n"));
+                : listed.stream().map(loss -> "Acknowledged: " + loss.message()).collect(Collectors.joining("\n"));
     }
 
     /** Returns the latest takeover. */

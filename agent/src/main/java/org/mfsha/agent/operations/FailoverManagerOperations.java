@@ -12,6 +12,7 @@ import org.mfsha.core.protocol.Event;
 import org.mfsha.node.control.Api;
 import org.mfsha.node.control.OperationException;
 import org.mfsha.node.control.OperationTable;
+import org.mfsha.node.control.Outcome;
 
 /**
  * Implements the operations that the hooks of an external failover manager call: {@code promote}, {@code demote} and
@@ -44,9 +45,9 @@ public final class FailoverManagerOperations {
 
     /** Adds the three operations to the table. */
     public void addTo(OperationTable operations) {
-        operations.add(Api.PROMOTE, (_, _) -> promote());
-        operations.add(Api.DEMOTE, (_, _) -> demote());
-        operations.add(Api.EXTERNAL_CHECK, (_, _) -> check());
+        operations.add(Api.PROMOTE, (_, _) -> Outcome.of(promote()));
+        operations.add(Api.DEMOTE, (_, _) -> Outcome.of(demote()));
+        operations.add(Api.EXTERNAL_CHECK, (_, _) -> Outcome.of(check()));
     }
 
     /** Promotes this node. Returns when it is serving, and throws if the promotion fails. */

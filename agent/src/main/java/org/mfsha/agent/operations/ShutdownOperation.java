@@ -74,7 +74,7 @@ public final class ShutdownOperation implements RoutedOperation<Api.Shutdown, Ap
             Optional<String> failure = requestStop(name, true);
             if (failure.isPresent()) {
                 throw new OperationException(
-                        "nothing was stopped, because " + name + " has not accepted the request:  " + failure.get());
+                        "nothing was stopped, because " + name + " has not accepted the request: " + failure.get());
             }
         }
         List<String> stopping = new ArrayList<>(List.of(nodes.self().name()));

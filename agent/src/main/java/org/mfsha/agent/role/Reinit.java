@@ -12,6 +12,7 @@ import org.mfsha.agent.standby.state.ReplicaLifecycle;
 import org.mfsha.agent.standby.state.ReplicaState;
 import org.mfsha.agent.standby.state.ReplicaThread;
 import org.mfsha.core.NodeId;
+import org.mfsha.node.control.Api;
 import org.mfsha.node.control.OperationException;
 import org.mfsha.node.workers.Failures;
 
@@ -66,18 +67,18 @@ public record Reinit(
     }
 
     /**
-     * Returns what {@link #start} is doing, or an empty string once the new replica is in use. Does not block.
+     * Returns what {@link #start} is doing. Does not block.
      *
      * @throws OperationException if it cannot continue
      */
-    public String state() throws OperationException {
+    public Api.ReinitProgress progress() throws OperationException {
         if (lifecycle.state().ifHot().filter(standby -> !standby.isSuperseded()).isPresent()) {
-            return "";
+            return new Api.ReinitProgress(true, "the new replica is in use");
         }
         try {
             NodeId leader = servingLeader();
             String reason = lifecycle.notReadyReason();
-            return reason.isEmpty() ? "waiting for " + leader : reason;
+            return new Api.ReinitProgress(false, reason.isEmpty() ? "waiting for " + leader : reason);
         } catch (IOException e) {
             throw new OperationException("the replica was not replaced: " + Failures.message(e));
         }

@@ -53,7 +53,7 @@ final class CandidateOperations {
         table.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());
         table.add(Api.NEW_CLUSTER, newCluster);
         table.add(Api.REINIT, (request, _) -> Outcome.of(replica.reinit().start(request.dryRun())));
-        table.add(Api.REINIT_STATE, (_, _) -> replica.reinit().state());
+        table.add(Api.REINIT_PROGRESS, (_, _) -> replica.reinit().progress());
         table.add(Api.ROLLBACK_PREVIEW, (_, _) -> replica.rollback().preview());
         table.add(Api.ROLLBACK, (request, _) -> replica.rollback().start(request));
         table.add(Api.ROLLBACK_STATE, (_, _) -> replica.rollback().state());

@@ -91,7 +91,7 @@ final class OperationRouterTest {
 
     @Test
     void otherNodeCannotRequestLocalOperation() {
-        Operation<Api.Empty, String> promote = (_, _) -> "promoted";
+        Operation<Api.Empty, Outcome> promote = (_, _) -> Outcome.of("promoted");
         remoteControl.add(Api.PROMOTE, promote);
 
         assertThatThrownBy(() -> local.route(Api.PROMOTE, new OnM2<>(promote), Api.EMPTY, Caller.LOCAL))

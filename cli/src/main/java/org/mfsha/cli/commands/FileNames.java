@@ -6,11 +6,13 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.wire.MasterProbe;
+import org.mfsha.node.config.Addresses;
 import org.mfsha.node.config.Config;
 import org.mfsha.node.config.ConfigException;
 import org.mfsha.node.config.ConfigReader;
@@ -62,27 +64,40 @@ final class FileNames {
 
     /** Replaces each inode and address in the warnings about appends with the path and the node's name. */
     static String addTo(String text, Path configFile) {
-        List<MatchResult> files = FILE.matcher(text).results().toList();
-        if (files.isEmpty()) {
+        if (!FILE.matcher(text).find()) {
             return text;
         }
         try {
             Config config = new ConfigReader().read(configFile);
             try (MasterProbe probe = connect(config)) {
-                String named = text;
-                for (MatchResult file : files) {
-                    String path = Printable.of(probe.path(Long.parseLong(file.group(1))));
-                    String host = config.cluster().nodes().stream()
-                            .filter(node -> node.hasAddress(InetAddress.ofLiteral(file.group(2))))
-                            .map(Node::name)
-                            .findFirst()
-                            .orElse(file.group(2));
-                    named = named.replace(file.group(), path + " (inode " + file.group(1) + ", open on " + host + ")");
-                }
-                return named;
+                return addTo(text, config.cluster().nodes(), probe::path);
             }
         } catch (ConfigException | IOException e) {
             return text + "Could not look up the paths: " + Failures.message(e) + "\n";
         }
+    }
+
+    /** Looks up the path of an inode. */
+    interface Lookup {
+        String path(long inode) throws IOException;
+    }
+
+    /** A client's mount point can look like such a warning, so the numbers in the text need not be valid. */
+    static String addTo(String text, List<Node> nodes, Lookup lookup) throws IOException {
+        String named = text;
+        for (MatchResult file : FILE.matcher(text).results().toList()) {
+            long inode = Long.parseLong(file.group(1));
+            Optional<InetAddress> address = Addresses.parseLiteral(file.group(2));
+            if (inode <= MAX_INODE && address.isPresent()) {
+                String host = nodes.stream()
+                        .filter(node -> node.hasAddress(address.get()))
+                        .map(Node::name)
+                        .findFirst()
+                        .orElse(file.group(2));
+                String path = Printable.of(lookup.path(inode));
+                named = named.replace(file.group(), path + " (inode " + inode + ", open on " + host + ")");
+            }
+        }
+        return named;
     }
 }

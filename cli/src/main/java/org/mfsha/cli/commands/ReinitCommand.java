@@ -24,12 +24,13 @@ final class ReinitCommand extends AgentCommand {
                 agent.request(Api.REINIT, new Api.Reinit(true), TIMEOUT).message(),
                 agent.request(Api.STATUS, Api.EMPTY, TIMEOUT).node());
         var polling = new Polling(out(), REBUILD_TIMEOUT);
-        String step = agent.request(Api.REINIT, new Api.Reinit(false), TIMEOUT).message();
-        while (!step.isEmpty()) {
-            polling.pause(step + " ...");
-            step = agent.request(Api.REINIT_STATE, Api.EMPTY, TIMEOUT);
+        var progress = new Api.ReinitProgress(
+                false, agent.request(Api.REINIT, new Api.Reinit(false), TIMEOUT).message());
+        while (!progress.done()) {
+            polling.pause(progress.message() + " ...");
+            progress = agent.request(Api.REINIT_PROGRESS, Api.EMPTY, TIMEOUT);
         }
-        out().println("the new replica is in use");
+        out().println(progress.message());
         return ExitStatus.OK;
     }
 }

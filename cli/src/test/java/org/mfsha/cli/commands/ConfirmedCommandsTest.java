@@ -255,7 +255,7 @@ final class ConfirmedCommandsTest {
     @CsvSource({"reinit, reinit --yes", "apply --dry-run, apply"})
     void previewPrecedesTheChange(String withoutChange, String withChange) throws Exception {
         operations.add(Api.REINIT, (request, _) -> reply(request.dryRun()));
-        operations.add(Api.REINIT_STATE, (_, _) -> "");
+        operations.add(Api.REINIT_PROGRESS, (_, _) -> new Api.ReinitProgress(true, "in use"));
         operations.add(Api.APPLY, (request, _) -> reply(request.dryRun()));
         try (var _ = serve("m1")) {
             run(withoutChange);

@@ -3,7 +3,6 @@ package org.mfsha.node.control;
 import static org.mfsha.node.control.OperationType.ofList;
 import static org.mfsha.node.control.OperationType.ofOutcome;
 import static org.mfsha.node.control.OperationType.ofRecord;
-import static org.mfsha.node.control.OperationType.ofText;
 
 import java.util.List;
 import java.util.Optional;
@@ -55,8 +54,8 @@ public final class Api {
     public static final OperationType<Empty, SkipState> SKIP_NEXT_ENTRY =
             ofRecord("skip-next-entry", Empty.class, SkipState.class);
     public static final OperationType<Reinit, Outcome> REINIT = ofOutcome("reinit", Reinit.class);
-    /** Returns the current step for the operator; empty once the new replica is in use. */
-    public static final OperationType<Empty, String> REINIT_STATE = ofText("reinit-state", Empty.class);
+    public static final OperationType<Empty, ReinitProgress> REINIT_PROGRESS =
+            ofRecord("reinit-progress", Empty.class, ReinitProgress.class);
 
     public static final OperationType<Empty, RollbackPreview> ROLLBACK_PREVIEW =
             ofRecord("rollback-preview", Empty.class, RollbackPreview.class);
@@ -67,11 +66,11 @@ public final class Api {
     public static final OperationType<Empty, Mounts> FORMER_MOUNTS =
             ofRecord("former-mounts", Empty.class, Mounts.class);
 
-    // Requested by native/hook-client, which sends no arguments and accepts only text as a result.
+    // Requested by native/hook-client, which sends no arguments and accepts no facts in a reply.
 
-    public static final OperationType<Empty, String> PROMOTE = ofText("promote", Empty.class);
-    public static final OperationType<Empty, String> DEMOTE = ofText("demote", Empty.class);
-    public static final OperationType<Empty, String> EXTERNAL_CHECK = ofText("external-check", Empty.class);
+    public static final OperationType<Empty, Outcome> PROMOTE = ofOutcome("promote", Empty.class);
+    public static final OperationType<Empty, Outcome> DEMOTE = ofOutcome("demote", Empty.class);
+    public static final OperationType<Empty, Outcome> EXTERNAL_CHECK = ofOutcome("external-check", Empty.class);
 
     // Routed to the node that executes them.
 
@@ -197,6 +196,14 @@ public final class Api {
      * @param dryRun whether only to report what would happen
      */
     public record Reinit(boolean dryRun) {}
+
+    /**
+     * The state of a {@link Reinit}.
+     *
+     * @param done whether the new replica is in use
+     * @param message the current step or the result, for the operator
+     */
+    public record ReinitProgress(boolean done, String message) {}
 
     /**
      * Requests that the cluster continue from an archived version of the metadata.

@@ -22,11 +22,6 @@ public record OperationType<Q extends Record, R>(
         return new OperationType<>(name, requestType, reply -> Wire.outcome(reply, Wire.RESULT));
     }
 
-    /** Describes an operation whose result is only ever printed. */
-    static <Q extends Record> OperationType<Q, String> ofText(String name, Class<Q> requestType) {
-        return new OperationType<>(name, requestType, reply -> RecordJson.read(String.class, reply.get(Wire.RESULT)));
-    }
-
     /** Describes an operation whose result is a record. */
     static <Q extends Record, R extends Record> OperationType<Q, R> ofRecord(
             String name, Class<Q> requestType, Class<R> resultType) {

@@ -97,7 +97,7 @@ final class ControlTest {
     void resultOfWrongTypeIsBadReply() {
         var client = new ControlClient(path, TIMEOUT);
 
-        assertThatThrownBy(() -> client.request(OperationType.ofText("echo", Text.class), TEXT))
+        assertThatThrownBy(() -> client.request(OperationType.ofOutcome("echo", Text.class), TEXT))
                 .isInstanceOfSatisfying(
                         ControlException.class, e -> assertThat(e.kind()).isEqualTo(Kind.BAD_REPLY));
     }

@@ -56,13 +56,13 @@ final class HookClientIT {
         return new ProcessResult(process.waitFor(), Files.readString(out), Files.readString(err));
     }
 
-    private ControlServer serve(String name, Operation<Api.Empty, String> operation) throws IOException {
+    private ControlServer serve(String name, Operation<Api.Empty, Outcome> operation) throws IOException {
         return serve(name, operation, Duration.ofMinutes(1));
     }
 
-    private ControlServer serve(String name, Operation<Api.Empty, String> operation, Duration timeout)
+    private ControlServer serve(String name, Operation<Api.Empty, Outcome> operation, Duration timeout)
             throws IOException {
-        OperationType<Api.Empty, String> type = Stream.of(Api.PROMOTE, Api.DEMOTE, Api.EXTERNAL_CHECK)
+        OperationType<Api.Empty, Outcome> type = Stream.of(Api.PROMOTE, Api.DEMOTE, Api.EXTERNAL_CHECK)
                 .filter(each -> each.name().equals(name))
                 .findFirst()
                 .orElseThrow();
@@ -73,11 +73,11 @@ final class HookClientIT {
     @ValueSource(strings = {"promote", "demote", "external-check"})
     void eachCommandInvokesItsOperationAndPrintsReply(String operation) throws Exception {
         String reply = "\"m1\" \\ führt\tEpoche 3\u0001\n/ 𝄞";
-        try (ControlServer _ = serve(operation, (_, _) -> reply)) {
+        try (ControlServer _ = serve(operation, (_, _) -> Outcome.of(reply))) {
             // A JVM's first reply loads many classes, which can take longer than external-check waits.
             assertThat(new ControlClient(socket, Duration.ofMinutes(1))
-                            .request(OperationType.ofText(operation, Api.Empty.class), Api.EMPTY))
-                    .isEqualTo(reply);
+                            .request(OperationType.ofOutcome(operation, Api.Empty.class), Api.EMPTY))
+                    .isEqualTo(Outcome.of(reply));
 
             assertThat(run(operation, "-c", config.toString()))
                     .isEqualTo(new ProcessResult(ExitStatus.OK, reply + "\n", ""));
@@ -103,7 +103,7 @@ final class HookClientIT {
 
     @Test
     void printsEachLineOfRefusalAndExitsWithFailure() throws Exception {
-        Operation<Api.Empty, String> refusing = (_, _) -> {
+        Operation<Api.Empty, Outcome> refusing = (_, _) -> {
             throw new OperationException("not promoted:\nno standby is ready here");
         };
         try (ControlServer _ = serve("promote", refusing)) {
@@ -141,13 +141,13 @@ final class HookClientIT {
 
     @Test
     void failsOnTruncatedReply() throws Exception {
-        Operation<Api.Empty, String> slow = (_, _) -> {
+        Operation<Api.Empty, Outcome> slow = (_, _) -> {
             try {
                 Thread.sleep(Duration.ofSeconds(10));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
-            return "late";
+            return Outcome.of("late");
         };
         try (ControlServer _ = serve("demote", slow, Duration.ofMillis(100))) {
             assertThat(run("demote", "-c", config.toString()))

@@ -16,7 +16,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.mfsha.node.status.Problem;
 import org.mfsha.node.status.ProblemId;
 import org.mfsha.node.status.Verification;
@@ -151,10 +150,11 @@ public final class VerifyService implements AutoCloseable {
         List<Problem> problems = new ArrayList<>();
         log.last().ifPresent(last -> {
             switch (last.result()) {
+                // The differences contain file names and extended attributes. The text names their sections.
                 case DIFFERENT ->
                     problems.add(ProblemId.REPLICA_DIFFERS.local(
                             "its " + last.text(),
-                            sections(last) + ". The agent has quarantined that replica, and replaces it."
+                            "the agent has quarantined that replica, and replaces it."
                                     + " `mfsha history` shows the differences",
                             "check the host for disk or memory faults, and run `mfsha verify` after the"
                                     + " leader's next save"));
@@ -166,13 +166,6 @@ public final class VerifyService implements AutoCloseable {
         });
         overdueProblem().ifPresent(problems::add);
         return List.copyOf(problems);
-    }
-
-    /** Summarizes the differences without the records, which contain file names and extended attributes. */
-    private static String sections(Verification last) {
-        return last.differences().stream()
-                .map(difference -> difference.replaceFirst("(?s)( records? differs?).*", "$1"))
-                .collect(Collectors.joining("; "));
     }
 
     /**
@@ -244,12 +237,7 @@ public final class VerifyService implements AutoCloseable {
                 lastSkipReason = verification.text();
             }
             case FAILED -> LOG.log(Level.ERROR, "could not verify the replica: {0}", verification.text());
-            case DIFFERENT ->
-                LOG.log(
-                        Level.ERROR,
-                        "{0} ({1}); `mfsha history` shows the differences",
-                        verification.text(),
-                        sections(verification));
+            case DIFFERENT -> LOG.log(Level.ERROR, "{0}; `mfsha history` shows the differences", verification.text());
         }
         if (verification.result() != Verification.Result.NOT_COMPARED) {
             log.add(verification);

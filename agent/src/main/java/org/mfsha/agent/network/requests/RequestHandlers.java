@@ -14,9 +14,6 @@ import org.mfsha.agent.network.transport.StreamHandler;
  * thread. The message of a handler's {@link IOException} is sent to the client. Thread-safe.
  */
 public final class RequestHandlers implements StreamHandler {
-    /** All releases report it in these words. */
-    private static final String UNKNOWN_REQUEST = "unknown request '";
-
     private final Map<String, StreamHandler> handlers = new ConcurrentHashMap<>();
 
     /** Handles a request that has one reply. */
@@ -69,16 +66,11 @@ public final class RequestHandlers implements StreamHandler {
         return this;
     }
 
-    /** Returns whether a request has failed because the other agent's release does not have it. */
-    public static boolean isUnknownRequest(IOException failure) {
-        return String.valueOf(failure.getMessage()).contains(UNKNOWN_REQUEST);
-    }
-
     @Override
     public void handle(String request, InputStream body, OutputStream response) throws IOException {
         StreamHandler handler = handlers.get(request);
         if (handler == null) {
-            throw new IOException(UNKNOWN_REQUEST + request + "': run the same version of mfsha on every node");
+            throw new IOException("unknown request '" + request + "': run the same version of mfsha on every node");
         }
         handler.handle(request, body, response);
     }

@@ -96,7 +96,7 @@ class VerifyServiceTest {
                     .singleElement()
                     .extracting(Problem::message)
                     .asString()
-                    .contains("summary: section EDGE: 1 record differs. The agent has quarantined that replica")
+                    .contains("summary: the agent has quarantined that replica")
                     .doesNotContain("secret");
 
             service.await(service.trigger(), TIMEOUT);
