@@ -1,6 +1,9 @@
 /**
- * Tests whether this host provides what a takeover and the next start of the agent need. The requirements are listed
- * in {@code ARCHITECTURE.md}, under "Requirements on the host".
+ * Watches this host, and builds the status and the metrics. {@link org.mfsha.agent.monitoring.StatusCollector} joins
+ * this node's state with the reports of its peers.
+ *
+ * <p>The checks test whether this host provides what a takeover and the next start of the agent need. The
+ * requirements are listed in {@code ARCHITECTURE.md}, under "Requirements on the host".
  *
  * <p>{@link org.mfsha.agent.takeover.TakeoverCheck} keeps a standby from being hot.
  * {@link org.mfsha.node.checks.StartCheck} makes {@code mfsha step-down} fail, and

@@ -26,8 +26,12 @@ import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.VoterTable;
+import org.mfsha.agent.monitoring.ConfigFileChecks;
 import org.mfsha.agent.monitoring.DiskMonitor;
+import org.mfsha.agent.monitoring.MetricsCollector;
+import org.mfsha.agent.monitoring.ProblemCollector;
 import org.mfsha.agent.monitoring.StartMonitor;
+import org.mfsha.agent.monitoring.StatusCollector;
 import org.mfsha.agent.monitoring.http.WebServer;
 import org.mfsha.agent.monitoring.readiness.ReadinessMonitor;
 import org.mfsha.agent.network.crypto.KeyRing;
@@ -40,6 +44,7 @@ import org.mfsha.agent.role.LeaderController;
 import org.mfsha.agent.role.ReplicaController;
 import org.mfsha.agent.standby.CandidateHost;
 import org.mfsha.agent.takeover.TakeoverTimer;
+import org.mfsha.agent.vip.VirtualIp;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
@@ -115,7 +120,7 @@ public final class Agent implements AutoCloseable {
     private Optional<ControlServer> control = Optional.empty();
     final ScheduledExecutorService timer = Workers.scheduler("timer");
 
-    private Agent(Config config, KeyRing keys, InstanceLock lock, Runnable exit)
+    private Agent(Config config, KeyRing keys, InstanceLock lock, VirtualIp.Opener virtualIp, Runnable exit)
             throws IOException, InterruptedException {
         this.config = config;
         this.lock = lock;
@@ -170,6 +175,7 @@ public final class Agent implements AutoCloseable {
             Config current = members.config(); // The membership in the file may be outdated.
             var host = CandidateHost.open(
                     current,
+                    virtualIp,
                     connections,
                     cluster.newCopyVerifier(dataPath),
                     voterState.accepted().records().isEmpty());
@@ -183,9 +189,22 @@ public final class Agent implements AutoCloseable {
                         current,
                         members.cluster().self().kind(),
                         replica.filter(ReplicaController::isLoaded).isPresent()));
-        this.status = new StatusCollector(cluster.state(), cluster.problems(), node, pauses);
-        this.web = new WebServer(
-                members.config(), new MetricsCollector(status, view, cluster.history(), network, node, disk)::collect);
+        this.status = new StatusCollector(
+                cluster.state(),
+                cluster.problems(),
+                pauses,
+                node::state,
+                () -> node.candidate().flatMap(Candidate::serving),
+                () -> replica.flatMap(local -> local.report().meanReplyWaitMicros()));
+        var metrics = new MetricsCollector(
+                status,
+                view,
+                cluster.history(),
+                network,
+                candidate.map(local -> local.archiveService),
+                candidate.map(local -> local.verifications),
+                disk);
+        this.web = new WebServer(members.config(), metrics::collect);
         var takeoverTimer = new TakeoverTimer(Duration.ofMillis(config.value(Key.DETECTION_MILLIS)));
         ElectionStateMachine voter = VoterTable.isBlankVoter(members.cluster(), voterState)
                 ? new BlankVoterFilter(
@@ -256,12 +275,13 @@ public final class Agent implements AutoCloseable {
      * @param exit closes the agent and ends the process, for {@code mfsha shutdown}
      * @throws IOException if it cannot start; the message states the cause and the remedy
      */
-    public static Agent start(Config config, Runnable exit) throws IOException, InterruptedException {
+    public static Agent start(Config config, VirtualIp.Opener virtualIp, Runnable exit)
+            throws IOException, InterruptedException {
         InstanceLock lock = InstanceLock.acquire(config.local().dataPath());
         try {
             var keys = new KeyRing(KeyFile.read(config.local().keyFile()));
             PendingAdoption.of(config).keepAddresses(ImportPermit.of(config));
-            var agent = new Agent(config, keys, lock, exit);
+            var agent = new Agent(config, keys, lock, virtualIp, exit);
             agent.run();
             return agent;
         } catch (KeyException e) {

@@ -14,6 +14,7 @@ import org.mfsha.agent.cluster.PeerFilter;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.leader.ReplayBarrier;
+import org.mfsha.agent.monitoring.StatusCollector;
 import org.mfsha.agent.network.requests.RequestHandlers;
 import org.mfsha.agent.network.requests.Requests;
 import org.mfsha.agent.operations.CrashMasterOperation;
@@ -57,7 +58,6 @@ final class AgentOperations {
     private static final Logger LOG = System.getLogger(AgentOperations.class.getName());
 
     private final NodeId self;
-
     private final Cluster cluster;
     private final Optional<Candidate> candidate;
     private final StatusCollector status;
@@ -77,7 +77,6 @@ final class AgentOperations {
      */
     AgentOperations(Config config, Cluster cluster, LocalNode node, StatusCollector status, SettingsSync settingsSync) {
         this.self = new NodeId(config.cluster().self().name());
-
         this.cluster = cluster;
         this.candidate = node.candidate();
         this.status = status;

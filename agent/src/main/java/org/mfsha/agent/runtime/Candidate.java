@@ -22,6 +22,7 @@ import org.mfsha.agent.hooks.HookService;
 import org.mfsha.agent.hooks.HookVariable;
 import org.mfsha.agent.leader.metaloggers.MetaloggerMonitor;
 import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.monitoring.ReportedState;
 import org.mfsha.agent.monitoring.readiness.ClientPathMonitor;
 import org.mfsha.agent.monitoring.readiness.ClientPathResponder;
 import org.mfsha.agent.monitoring.readiness.ReadinessMonitor;
@@ -67,7 +68,6 @@ final class Candidate implements LocalNode, FailoverOperation.Replica {
     private final Cluster cluster;
     private final ReadinessMonitor readiness;
     final VirtualIp virtualIp;
-
     final UnmanagedMaster unmanagedMaster;
     final OutdatedFilesMonitor outdatedFiles;
     private final VirtualIpMonitor virtualIpMonitor;
@@ -89,7 +89,6 @@ final class Candidate implements LocalNode, FailoverOperation.Replica {
 
     /** Connects the components without starting them. */
     Candidate(Config config, CandidateHost host, Cluster cluster, ReadinessMonitor readiness) throws IOException {
-
         this.cluster = cluster;
         this.readiness = readiness;
         Path dataPath = config.local().dataPath();
@@ -232,7 +231,7 @@ final class Candidate implements LocalNode, FailoverOperation.Replica {
     }
 
     @Override
-    public HeartbeatBuilder.State state() {
+    public ReportedState state() {
         return heartbeat.build();
     }
 

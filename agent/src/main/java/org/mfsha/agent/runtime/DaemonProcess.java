@@ -67,7 +67,7 @@ public final class DaemonProcess implements Daemon {
         SharedThreads.start();
         checkHost(config);
         // The unit does not restart an agent that has exited with this status.
-        return Agent.start(config, () -> Runtime.getRuntime().exit(0));
+        return Agent.start(config, VirtualIp::open, () -> Runtime.getRuntime().exit(0));
     }
 
     /** Fails if the kernel of a candidate lacks a required feature, and logs the other findings about the host. */
@@ -116,7 +116,6 @@ public final class DaemonProcess implements Daemon {
     private static void close(Agent agent, LogWriter log) throws InterruptedException {
         try {
             agent.close();
-
         } finally {
             log.flush();
         }

@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.monitoring.ReportedState;
 import org.mfsha.agent.network.messages.PeerStatus;
 import org.mfsha.agent.role.ReplicaController;
 import org.mfsha.agent.vip.VirtualIpMonitor;
@@ -35,9 +36,6 @@ final class HeartbeatBuilder {
     private final String self;
     private final MasterPorts ports;
     private volatile Optional<String> stopping = Optional.empty();
-
-    /** This node's status, and the description of its {@link PeerStatus#notReadyId} for the report. */
-    record State(PeerStatus status, String notReadyReason) {}
 
     /**
      * Creates the builder of the status that this node reports in its heartbeats.
@@ -76,7 +74,7 @@ final class HeartbeatBuilder {
         return stopping;
     }
 
-    State build() {
+    ReportedState build() {
         Coordinator.View current = view.get();
         long now = BootClock.nanos();
         Role role = Role.of(
@@ -125,7 +123,8 @@ final class HeartbeatBuilder {
                                         current.localStatus().position().version()))
                         .orElse(0L),
                 blockers.isEmpty() ? "" : RecordJson.label(blockers.getFirst().reason()));
-        return new State(status, blockers.stream().map(Condition::message).collect(Collectors.joining("; ")));
+        return new ReportedState(
+                status, blockers.stream().map(Condition::message).collect(Collectors.joining("; ")));
     }
 
     /** Returns the maintenance mode, if it is on, and the most important other reason not to take over. */

@@ -8,6 +8,7 @@ import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.VoterTable;
+import org.mfsha.agent.monitoring.ReportedState;
 import org.mfsha.agent.monitoring.readiness.ReadinessMonitor;
 import org.mfsha.agent.network.messages.PauseNotice;
 import org.mfsha.agent.network.messages.PeerMessage;
@@ -47,7 +48,7 @@ final class HeartbeatSender {
             if (voter.lost()) {
                 return; // Commands such as step-down would count a node that sends heartbeats towards the quorum.
             }
-            HeartbeatBuilder.State state = node.state();
+            ReportedState state = node.state();
             PeerStatus now = state.status();
             if (now.role() == Role.LEADER) {
                 cluster.peers().recordLeaderClock(now.epoch(), now.wallMillis());
@@ -67,8 +68,7 @@ final class HeartbeatSender {
         }
     }
 
-    private NodeReport buildReport(
-            HeartbeatBuilder.State state, ReadinessMonitor.Results checks, Optional<PauseNotice> pause) {
+    private NodeReport buildReport(ReportedState state, ReadinessMonitor.Results checks, Optional<PauseNotice> pause) {
         return new NodeReport(
                 checks.problems(),
                 NodeReport.NotReady.of(state.status().notReadyId(), state.notReadyReason()),

@@ -1,6 +1,7 @@
 package org.mfsha.agent.runtime;
 
 import java.util.Optional;
+import org.mfsha.agent.monitoring.ReportedState;
 import org.mfsha.agent.monitoring.readiness.ReadinessMonitor;
 import org.mfsha.agent.network.requests.RequestHandlers;
 
@@ -12,8 +13,8 @@ sealed interface LocalNode permits Candidate, Witness {
     /** Adds the handlers of the requests that only this kind of node accepts. */
     void addHandlers(RequestHandlers handlers);
 
-    /** Builds the status that this node sends in heartbeats. */
-    HeartbeatBuilder.State state();
+    /** Builds the state that this node reports to the others. */
+    ReportedState state();
 
     /** Returns the results of this node's readiness checks. */
     ReadinessMonitor.Results checks();

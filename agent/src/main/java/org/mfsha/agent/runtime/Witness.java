@@ -3,6 +3,7 @@ package org.mfsha.agent.runtime;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.monitoring.ReportedState;
 import org.mfsha.agent.monitoring.readiness.ReadinessMonitor;
 import org.mfsha.agent.network.requests.RequestHandlers;
 import org.mfsha.core.NodeKind;
@@ -38,7 +39,7 @@ final class Witness implements LocalNode {
     }
 
     @Override
-    public HeartbeatBuilder.State state() {
+    public ReportedState state() {
         return heartbeat.build();
     }
 

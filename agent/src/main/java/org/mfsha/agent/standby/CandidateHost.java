@@ -34,7 +34,11 @@ public record CandidateHost(
      * @param newMember whether this node has never accepted an epoch
      */
     public static CandidateHost open(
-            Config config, KnownConnections connections, CopyVerifier copies, boolean newMember)
+            Config config,
+            VirtualIp.Opener opener,
+            KnownConnections connections,
+            CopyVerifier copies,
+            boolean newMember)
             throws IOException, InterruptedException {
         Path dataPath = config.local().dataPath();
         var unmanagedMaster = new UnmanagedMaster(config);
@@ -45,8 +49,7 @@ public record CandidateHost(
         launcher.awaitOrphanExit();
         launcher.removeStaleVirtualIp();
         launcher.configStore().resolveNewAccounts(AccountLookup.TIMEOUT);
-        VirtualIp virtualIp =
-                VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
+        VirtualIp virtualIp = opener.open(config.virtualIps(), config.master().ports(), connections);
         virtualIp.firewall().allowMetaloggers(config.metadataReaders());
         virtualIp.firewall().restrictLocalUsers(store.masterUid());
         return new CandidateHost(store, launcher, virtualIp, connections, unmanagedMaster, copies, new ReplyRecords());

@@ -1,12 +1,14 @@
 package org.mfsha.agent.vip;
 
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.linux.net.ArpSocket;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.moosefs.wire.MasterProbe;
+import org.mfsha.node.config.Host;
 import org.mfsha.node.config.VirtualIpConfig;
 
 /** Implements {@link VirtualIpLinks} with the interfaces of this host. Thread-safe. */
@@ -21,6 +23,11 @@ final class HostLinks implements VirtualIpLinks {
         this.configs = configs;
         this.config = configs.getFirst();
         this.endpoint = endpoint;
+    }
+
+    @Override
+    public boolean hasAddress(Inet4Address address) {
+        return Host.local().hasAddress(address);
     }
 
     @Override

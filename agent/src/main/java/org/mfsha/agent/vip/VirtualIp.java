@@ -27,6 +27,11 @@ public record VirtualIp(
         SourceAddress sourceAddress,
         Closeable cleanup)
         implements AutoCloseable {
+    /** Opens the virtual IP of a host; see {@link #open}. Tests replace it, to run several agents on one host. */
+    public interface Opener {
+        VirtualIp open(List<VirtualIpConfig> configs, MasterPorts ports, KnownConnections known) throws IOException;
+    }
+
     /**
      * Creates an empty nftables table for the virtual IP. No traffic is blocked yet.
      *

@@ -1,12 +1,16 @@
 package org.mfsha.agent.vip;
 
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.time.Duration;
 import java.util.Optional;
 import org.mfsha.node.config.VirtualIpConfig;
 
 /** Examines the network links of the virtual IPs, and finds other hosts that claim them. Thread-safe. */
 public interface VirtualIpLinks {
+    /** Returns whether an interface of this host has an address. */
+    boolean hasAddress(Inet4Address address);
+
     /** Returns the message to report if the interface of the first virtual IP has no link. */
     Optional<String> linkProblem() throws IOException;
 

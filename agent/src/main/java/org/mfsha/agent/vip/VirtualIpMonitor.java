@@ -25,7 +25,6 @@ import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.moosefs.config.MasterPorts;
-import org.mfsha.node.config.Host;
 import org.mfsha.node.config.VirtualIpConfig;
 import org.mfsha.node.status.Problem;
 import org.mfsha.node.status.ProblemId;
@@ -213,7 +212,7 @@ public final class VirtualIpMonitor {
     private void checkLink() throws IOException {
         secondaryLinkProblem = virtualIp.links().secondaryLinkProblem();
         Inet4Address local = nodeAddress.get();
-        if (Host.local().hasAddress(local)) {
+        if (virtualIp.links().hasAddress(local)) {
             linkProblem = virtualIp.links().linkProblem();
         } else { // The node may still be reachable through another network.
             linkProblem = Optional.of("the node's host does not have the configured address " + local.getHostAddress()

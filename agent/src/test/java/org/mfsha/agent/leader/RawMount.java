@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.master.InterposedMaster;
+import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ReservationClient;
 
@@ -48,10 +49,15 @@ public final class RawMount {
 
     /** Creates a new session on another host. */
     public RawMount(InterposedMaster master, Inet4Address address) throws IOException {
-        socket = master.connectFrom(address);
+        this(master.connectFrom(address), master.version());
+    }
+
+    /** Creates a new session on a connection to any mfsmaster. */
+    public RawMount(Socket connection, MooseVersion version) throws IOException {
+        socket = connection;
         in = new DataInputStream(socket.getInputStream());
         byte[] path = encode(2, (byte) '/', (byte) 0);
-        session = call(message(REGISTER, MAGIC, (byte) 2, master.version().toWire(), path, path))
+        session = call(message(REGISTER, MAGIC, (byte) 2, version.toWire(), path, path))
                 .getInt(4);
     }
 

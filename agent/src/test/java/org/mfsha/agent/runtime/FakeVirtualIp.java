@@ -29,6 +29,10 @@ final class FakeVirtualIp
     volatile boolean acceptsClients;
 
     volatile Optional<String> portsInUse = Optional.empty();
+
+    /** The hardware address of another host that has the virtual IP. */
+    volatile Optional<String> claimant = Optional.of("02:00:00:00:00:07");
+
     volatile boolean listening;
     volatile boolean hasLink = true;
     volatile boolean canListConnections = true;
@@ -38,16 +42,31 @@ final class FakeVirtualIp
     private final MasterEndpoint endpoint;
 
     FakeVirtualIp(CallLog calls, MasterPorts ports) {
+        this(calls, new MasterEndpoint(Inet4Address.ofLiteral("127.0.0.1"), ports));
+    }
+
+    FakeVirtualIp(CallLog calls, MasterEndpoint endpoint) {
         this.calls = calls;
-        this.endpoint = new MasterEndpoint(Inet4Address.ofLiteral("127.0.0.1"), ports);
+        this.endpoint = endpoint;
     }
 
     /** Returns a virtual IP whose parts are all implemented by this fake. */
     VirtualIp parts() {
         return new VirtualIp(
-                endpoint, this, this, this, this, this, this, new SourceAddress(List.of(), endpoint), () -> {
-                    throw new UnsupportedOperationException();
-                });
+                endpoint,
+                this,
+                this,
+                this,
+                this,
+                this,
+                this,
+                new SourceAddress(List.of(), endpoint),
+                () -> calls.run("delete rules"));
+    }
+
+    @Override
+    public boolean hasAddress(Inet4Address address) {
+        return address.isLoopbackAddress();
     }
 
     @Override
@@ -122,8 +141,8 @@ final class FakeVirtualIp
     public void announceAgain() {}
 
     @Override
-    public ServerSocket listenForTest(InetSocketAddress local) {
-        throw new UnsupportedOperationException();
+    public ServerSocket listenForTest(InetSocketAddress local) throws IOException {
+        return new ServerSocket(local.getPort(), 1, local.getAddress());
     }
 
     @Override
@@ -169,7 +188,7 @@ final class FakeVirtualIp
 
     @Override
     public Optional<String> probeOwner(VirtualIpConfig probed, Duration timeout) {
-        return Optional.of("02:00:00:00:00:07");
+        return claimant;
     }
 
     @Override

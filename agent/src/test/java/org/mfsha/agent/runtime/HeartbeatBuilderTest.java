@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.monitoring.ReportedState;
 import org.mfsha.agent.network.messages.PeerStatus;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
@@ -86,11 +87,11 @@ class HeartbeatBuilderTest {
         assertThat(buildHeartbeat(inSync("other")).notReadyReason()).isEqualTo("the cluster was dissolved");
     }
 
-    private HeartbeatBuilder.State buildHeartbeat(InSyncSet inSync) throws IOException {
+    private ReportedState buildHeartbeat(InSyncSet inSync) throws IOException {
         return buildHeartbeat(Views.following("other", inSync));
     }
 
-    private HeartbeatBuilder.State buildHeartbeat(Coordinator.View view) throws IOException {
+    private ReportedState buildHeartbeat(Coordinator.View view) throws IOException {
         return new HeartbeatBuilder(
                         new CurrentView(view),
                         Views.SELF.name(),

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.monitoring.StatusCollector;
 import org.mfsha.agent.monitoring.readiness.ClientPathMonitor;
 import org.mfsha.agent.monitoring.readiness.ReadinessMonitor;
 import org.mfsha.agent.network.messages.ClientConnection;
@@ -242,8 +243,10 @@ final class ReadinessTest {
         return new StatusCollector(
                 node.cluster.state(),
                 node.cluster.problems(),
-                new Witness(node.cluster.members().config(), node.cluster.view(), monitor),
-                new PauseTracker(Optional::empty));
+                new PauseTracker(Optional::empty),
+                new Witness(node.cluster.members().config(), node.cluster.view(), monitor)::state,
+                Optional::empty,
+                Optional::empty);
     }
 
     @ParameterizedTest

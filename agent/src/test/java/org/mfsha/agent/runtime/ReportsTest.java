@@ -17,6 +17,7 @@ import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.VoterTable;
+import org.mfsha.agent.monitoring.StatusCollector;
 import org.mfsha.agent.monitoring.readiness.ReadinessMonitor;
 import org.mfsha.agent.network.requests.RequestHandlers;
 import org.mfsha.agent.operations.settings.SettingsSync;
@@ -74,7 +75,8 @@ final class ReportsTest {
             var node = new Witness(config, cluster.view(), readiness);
             requests = new RequestService(cluster.network(), new RequestHandlers());
             sender = new HeartbeatSender(cluster.state(), cluster.network(), node, pauses, new VoterTable());
-            status = new StatusCollector(cluster.state(), cluster.problems(), node, pauses);
+            status = new StatusCollector(
+                    cluster.state(), cluster.problems(), pauses, node::state, Optional::empty, Optional::empty);
             Workers.startVirtual("share-problems", readiness::shareProblems);
         }
 

@@ -3,7 +3,7 @@
  * {@link org.mfsha.node.status.Status} is the model, {@link org.mfsha.node.status.RecordJson}
  * converts it to and from JSON.
  *
- * <p>To report a new value, add a record component here and populate it in {@code runtime.StatusCollector}. The
+ * <p>To report a new value, add a record component here and populate it in {@code monitoring.StatusCollector}. The
  * component must be an {@link java.util.Optional}, because during an upgrade a new command may query an old agent that
  * does not send it. Nodes send their own state to each other in a {@code NodeReport}. The documentation
  * contains sample output of {@code mfsha status}, which a test compares with the real output.

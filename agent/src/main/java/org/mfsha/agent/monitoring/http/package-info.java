@@ -12,7 +12,7 @@
  * {@link org.mfsha.agent.monitoring.http.FileSystemMetrics},
  * {@link org.mfsha.agent.monitoring.http.ClusterMetrics}, {@link org.mfsha.agent.monitoring.http.TakeoverMetrics} or
  * {@link org.mfsha.agent.monitoring.http.RecoveryMetrics}. If it needs a value that {@code Snapshot} does not have, add
- * a component and populate it in {@code runtime.MetricsCollector}.
+ * a component and populate it in {@code monitoring.MetricsCollector}.
  *
  * <p>HTTP clients must not be able to harm the agent. Regardless of the request rate, a snapshot is collected at most a
  * few times per second ({@link org.mfsha.agent.monitoring.http.SnapshotCache}). The number of connections, the

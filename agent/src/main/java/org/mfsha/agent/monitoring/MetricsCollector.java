@@ -1,38 +1,45 @@
-package org.mfsha.agent.runtime;
+package org.mfsha.agent.monitoring;
 
+import java.util.Optional;
+import org.mfsha.agent.backup.archive.ArchiveService;
+import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.TakeoverHistory;
-import org.mfsha.agent.monitoring.DiskMonitor;
 import org.mfsha.agent.monitoring.http.ProcessStats;
 import org.mfsha.agent.monitoring.http.Snapshot;
 import org.mfsha.node.status.Problem;
 
 /** Collects the data for the HTTP server: the cluster status and additional metrics. Thread-safe. */
-final class MetricsCollector {
+public final class MetricsCollector {
     private final StatusCollector status;
     private final CurrentView view;
     private final TakeoverHistory history;
     private final Network network;
-    private final LocalNode node;
+    private final Optional<ArchiveService> archive;
+    private final Optional<VerificationLog> verifications;
     private final DiskMonitor disk;
 
-    MetricsCollector(
+    /** Creates the collector. A witness has neither an archive nor verifications. */
+    public MetricsCollector(
             StatusCollector status,
             CurrentView view,
             TakeoverHistory history,
             Network network,
-            LocalNode node,
+            Optional<ArchiveService> archive,
+            Optional<VerificationLog> verifications,
             DiskMonitor disk) {
         this.status = status;
         this.view = view;
         this.history = history;
         this.network = network;
-        this.node = node;
+        this.archive = archive;
+        this.verifications = verifications;
         this.disk = disk;
     }
 
-    Snapshot collect() {
+    /** Returns the current data; see {@link StatusCollector#collect}. */
+    public Snapshot collect() {
         return new Snapshot(
                 System.currentTimeMillis(),
                 status.collect(),
@@ -40,8 +47,8 @@ final class MetricsCollector {
                 history.all(),
                 history.countsByReason(),
                 network.health(),
-                node.candidate().flatMap(candidate -> candidate.archiveService.status()),
-                node.candidate().flatMap(candidate -> candidate.verifications.last()),
+                archive.flatMap(ArchiveService::status),
+                verifications.flatMap(VerificationLog::last),
                 disk.problem().map(Problem::message),
                 ProcessStats::ofThisProcess);
     }

@@ -1,4 +1,4 @@
-package org.mfsha.agent.runtime;
+package org.mfsha.agent.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,9 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.monitoring.ProblemCollector.NoLeader;
 import org.mfsha.agent.network.crypto.DropReason;
 import org.mfsha.agent.network.transport.RejectedPeer;
-import org.mfsha.agent.runtime.ProblemCollector.NoLeader;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Position;

@@ -1,4 +1,4 @@
-package org.mfsha.agent.runtime;
+package org.mfsha.agent.monitoring;
 
 import java.time.Instant;
 import java.util.ArrayList;
@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.ClusterState;
 import org.mfsha.agent.cluster.CurrentView;
@@ -15,8 +16,8 @@ import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.monitoring.ProblemCollector.NoLeader;
 import org.mfsha.agent.network.messages.PeerStatus;
-import org.mfsha.agent.runtime.ProblemCollector.NoLeader;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.history.Position;
@@ -53,34 +54,52 @@ import org.mfsha.node.status.TakeoverRecord;
  * <p>Detected problems have two sources: this node's {@link ProblemRegistry}, and the reports of its peers. The status
  * adds only the conclusions that need the state of all nodes.
  */
-final class StatusCollector {
+public final class StatusCollector {
     private static final Set<ProblemId> NETWORK_SYMPTOMS =
             Set.of(ProblemId.VIRTUAL_IP_UNREACHABLE, ProblemId.NO_CHUNKSERVERS);
 
     private final Members members;
     private final PeerTable peers;
     private final HealthTable health;
-    private final LocalNode localNode;
+    private final Supplier<ReportedState> localState;
+    private final Supplier<Optional<Serving>> localServing;
+    private final Supplier<Optional<Long>> replyWaitMicros;
     private final CurrentView view;
     private final TakeoverHistory history;
     private final PauseTracker pauses;
     private final ProblemRegistry registry;
 
-    StatusCollector(ClusterState cluster, ProblemRegistry registry, LocalNode localNode, PauseTracker pauses) {
+    /**
+     * Creates the collector. No supplier may block.
+     *
+     * @param localState builds the state that this node reports to the others
+     * @param localServing supplies the facts that only the leader knows, while this node's mfsmaster serves
+     * @param replyWaitMicros supplies the recent mean time for which that mfsmaster has held a reply
+     */
+    public StatusCollector(
+            ClusterState cluster,
+            ProblemRegistry registry,
+            PauseTracker pauses,
+            Supplier<ReportedState> localState,
+            Supplier<Optional<Serving>> localServing,
+            Supplier<Optional<Long>> replyWaitMicros) {
         this.members = cluster.members();
         this.peers = cluster.peers();
         this.health = cluster.health();
-        this.localNode = localNode;
+        this.localState = localState;
+        this.localServing = localServing;
+        this.replyWaitMicros = replyWaitMicros;
         this.view = cluster.view();
         this.history = cluster.history();
         this.pauses = pauses;
         this.registry = registry;
     }
 
-    Status collect() {
+    /** Returns the current status. Waits briefly for the reports that are being fetched. */
+    public Status collect() {
         awaitReports();
         Coordinator.View current = view.get();
-        HeartbeatBuilder.State state = localNode.state();
+        ReportedState state = localState.get();
         PeerStatus local = state.status();
         List<NodeStatus> nodes = new ArrayList<>();
         Optional<Position> leaderPosition = leaderPosition(local);
@@ -145,7 +164,7 @@ final class StatusCollector {
      * Returns a {@link RiskRule} for the current status. The rule predicts what the cluster would lose through a
      * planned change, such as the restart of a node.
      */
-    RiskRule risks() {
+    public RiskRule risks() {
         return ruleFor(collect());
     }
 
@@ -161,8 +180,8 @@ final class StatusCollector {
      * any node reports it. The last heartbeats of unreachable nodes count too, because the other candidates may have
      * left already.
      */
-    private Optional<NoLeader> dissolution(HeartbeatBuilder.State local) {
-        Stream<HeartbeatBuilder.State> others = members.cluster().peers().stream()
+    private Optional<NoLeader> dissolution(ReportedState local) {
+        Stream<ReportedState> others = members.cluster().peers().stream()
                 .flatMap(peer -> peers.of(new NodeId(peer.name())).map(seen -> stateOf(peer, seen)).stream());
         return Stream.concat(Stream.of(local), others)
                 .filter(state -> state.status().notReadyId().equals(RecordJson.label(Reason.DISSOLVED)))
@@ -171,7 +190,7 @@ final class StatusCollector {
     }
 
     /** Combines a peer's heartbeat with the reason in its report, provided that both refer to the same condition. */
-    private HeartbeatBuilder.State stateOf(Node peer, LastSeen seen) {
+    private ReportedState stateOf(Node peer, LastSeen seen) {
         String id = seen.status().notReadyId();
         String reason = health.reports()
                 .latest(peer.name())
@@ -182,7 +201,7 @@ final class StatusCollector {
                         id.isEmpty()
                                 ? ""
                                 : "the reason is unknown here, and `mfsha status` on " + peer.name() + " shows it");
-        return new HeartbeatBuilder.State(seen.status(), reason);
+        return new ReportedState(seen.status(), reason);
     }
 
     /**
@@ -197,7 +216,7 @@ final class StatusCollector {
     /** Returns the facts that only the leader knows; empty if its report is missing or old. */
     private Optional<Serving> serving(String leader) {
         return isSelf(leader)
-                ? localNode.candidate().flatMap(Candidate::serving)
+                ? localServing.get()
                 : health.reports().current(leader, true, BootClock.nanos()).flatMap(NodeReport::serving);
     }
 
@@ -224,9 +243,7 @@ final class StatusCollector {
         return Optional.of(new SynchronousStatus(
                 standbys,
                 view.synchronousSince(),
-                localNode
-                        .candidate()
-                        .flatMap(candidate -> candidate.replica.report().meanReplyWaitMicros()),
+                replyWaitMicros.get(),
                 view.protection().fallbacks(),
                 view.protection().unprotected().toMillis(),
                 leader.flatMap(this::modeOf).map(SynchronousStandbys.Mode.STRICT::equals)));
@@ -372,7 +389,7 @@ final class StatusCollector {
 
     private NodeStatus describe(
             Node node,
-            HeartbeatBuilder.State state,
+            ReportedState state,
             boolean reachable,
             Optional<Long> ageMillis,
             Optional<Long> skewMillis,

@@ -1,4 +1,4 @@
-package org.mfsha.agent.runtime;
+package org.mfsha.agent.monitoring;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -25,7 +25,7 @@ import org.mfsha.node.status.ProblemId;
 import org.mfsha.node.status.Role;
 
 /** Derives problems from the state of the whole cluster, which no single component reports. */
-final class ProblemCollector {
+public final class ProblemCollector {
     private static final long RECENT_NANOS = 60_000_000_000L;
     private static final long MAX_LAG_ENTRIES = 10_000;
     private static final String NO_NODE_READY = "no node is ready to become the leader";
@@ -95,7 +95,7 @@ final class ProblemCollector {
     }
 
     /** Returns a problem for each of the peers, whose settings hash differs from this node's. */
-    static List<Problem> mismatchedPeers(Collection<NodeId> peers) {
+    public static List<Problem> mismatchedPeers(Collection<NodeId> peers) {
         return peers.stream()
                 .map(NodeId::name)
                 .map(peer -> ProblemId.ELECTION_SETTINGS_MISMATCH.problem(
@@ -107,7 +107,7 @@ final class ProblemCollector {
     }
 
     /** Returns a problem for each peer whose messages were rejected in the last minute. */
-    static List<Problem> rejectedPeers(List<RejectedPeer> rejectedPeers, ClusterConfig cluster) {
+    public static List<Problem> rejectedPeers(List<RejectedPeer> rejectedPeers, ClusterConfig cluster) {
         return rejectedPeers.stream()
                 .filter(peer -> System.nanoTime() - peer.lastNanos() < RECENT_NANOS)
                 .map(peer -> describe(peer, cluster))

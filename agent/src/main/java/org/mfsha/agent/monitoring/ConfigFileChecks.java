@@ -1,4 +1,4 @@
-package org.mfsha.agent.runtime;
+package org.mfsha.agent.monitoring;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,7 +18,7 @@ import org.mfsha.node.status.Problem;
 import org.mfsha.node.status.ProblemSource;
 
 /** Checks this host's configuration files, and the directories that they name. Thread-safe. */
-final class ConfigFileChecks implements ProblemSource {
+public final class ConfigFileChecks implements ProblemSource {
     private static final long CACHE_NANOS = Duration.ofMinutes(1).toNanos();
 
     private final Supplier<Config> currentConfig;
@@ -57,7 +57,7 @@ final class ConfigFileChecks implements ProblemSource {
     }
 
     /** @param root the root directory of the host's file system */
-    ConfigFileChecks(Supplier<Config> currentConfig, Path root) {
+    public ConfigFileChecks(Supplier<Config> currentConfig, Path root) {
         this.currentConfig = currentConfig;
         this.warnings = new CachingSupplier<>(config -> new ConfigReader().recheck(config));
         this.emergencySaves = new CachingSupplier<>(
