@@ -2,6 +2,7 @@ package org.mfsha.agent.monitoring.http;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +11,7 @@ import java.util.regex.Pattern;
 import org.commonmark.Extension;
 import org.commonmark.ext.gfm.tables.TablesExtension;
 import org.commonmark.ext.heading.anchor.HeadingAnchorExtension;
+import org.commonmark.node.Link;
 import org.commonmark.parser.Parser;
 import org.commonmark.renderer.html.HtmlRenderer;
 
@@ -35,19 +37,34 @@ final class Manual {
     private static Optional<Response> load(String path) {
         return Pages.find("manual" + path).map(content -> {
             if (path.endsWith(".md")) {
-                return render(new String(content, StandardCharsets.UTF_8));
+                return render(path, new String(content, StandardCharsets.UTF_8));
             }
             String type = path.endsWith(".svg") ? "image/svg+xml" : "image/png";
             return new Response(Response.OK, type, ByteBuffer.wrap(content), Map.of());
         });
     }
 
-    private static Response render(String markdown) {
+    private static Response render(String path, String markdown) {
         List<Extension> extensions = List.of(TablesExtension.create(), HeadingAnchorExtension.create());
         String article = HtmlRenderer.builder()
                 .extensions(extensions)
+                .attributeProviderFactory(_ -> (node, _, attributes) -> {
+                    if (node instanceof Link link && !canOpen(path, link.getDestination())) {
+                        attributes.remove("href");
+                    }
+                })
                 .build()
                 .render(Parser.builder().extensions(extensions).build().parse(markdown));
         return Pages.manualPage(article);
+    }
+
+    /** Returns false for a link to a file of the sources that the manual does not include, such as an example. */
+    private static boolean canOpen(String page, String destination) {
+        String file = destination.replaceFirst("#.*", "");
+        if (file.isEmpty() || file.contains(":")) {
+            return true;
+        }
+        String target = Path.of(page).resolveSibling(file).normalize().toString();
+        return PATH.matcher(target).matches() && Pages.find("manual" + target).isPresent();
     }
 }
