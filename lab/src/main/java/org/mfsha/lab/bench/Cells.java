@@ -40,14 +40,15 @@ final class Cells {
                             manyFiles(Tool.KEEPALIVED, 3)))
             .toList();
 
-    private static final List<Cell> WAITS = Stream.of(Tool.MFSHA, Tool.KEEPALIVED)
-            .flatMap(tool -> Stream.of(0L, MILLION)
-                    .flatMap(files -> Stream.of(Layout.DEDICATED, Layout.TRIO)
-                            .map(layout -> waits(new WaitSeries.Site(tool, layout, files)))))
+    private static final List<Cell> WAITS = Stream.of(
+                    waits(Tool.MFSHA, 0), waits(Tool.MFSHA, MILLION), waits(Tool.KEEPALIVED, 0))
+            .flatMap(List::stream)
             .toList();
 
-    private static final List<Cell> ALL =
-            Stream.of(SHORT, WAITS).flatMap(List::stream).toList();
+    /** Each trial of keepalived needs a new cluster, so its cells with a million files are slow, and come last. */
+    private static final List<Cell> ALL = Stream.of(SHORT, WAITS, waits(Tool.KEEPALIVED, MILLION))
+            .flatMap(List::stream)
+            .toList();
 
     private static final Map<String, List<Cell>> SUITES = Map.of("short", SHORT, "waits", WAITS);
 
@@ -78,6 +79,12 @@ final class Cells {
         return ALL.stream().filter(selected::contains).toList();
     }
 
+    private static List<Cell> waits(Tool tool, long files) {
+        return Stream.of(Layout.DEDICATED, Layout.TRIO)
+                .map(layout -> waits(new WaitSeries.Site(tool, layout, files)))
+                .toList();
+    }
+
     /** Each trial has one fault, so that an invocation can end after any of them. */
     private static Cell waits(WaitSeries.Site site) {
         String tool = Trial.id(site.tool());
@@ -87,7 +94,7 @@ final class Cells {
                 name,
                 "waits",
                 TRIALS * WaitTrial.Fault.values().length,
-                (int) (75 + 45 * site.files() / MILLION),
+                (int) (40 + 25 * site.files() / MILLION),
                 Map.of("tool", tool, "layout", layout, "files", site.files()),
                 (runner, trial) -> runner.waits(site, name, trial));
     }
