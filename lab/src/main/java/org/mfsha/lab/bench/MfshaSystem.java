@@ -2,9 +2,7 @@ package org.mfsha.lab.bench;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Host;
@@ -13,16 +11,10 @@ import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
-import org.mfsha.lab.control.TakeoverInfo;
-import org.mfsha.lab.load.DualTimestamp;
-import org.mfsha.lab.system.Await;
 
 /** Runs mfsha with default settings as the system under test. */
 final class MfshaSystem implements SystemUnderTest {
-    private static final Duration TAKEOVER_RECORD_TIMEOUT = Duration.ofSeconds(10);
-
     private final Lab lab;
-    private long epochBefore;
 
     MfshaSystem(LabSpec spec) throws IOException, InterruptedException {
         this.lab = Lab.prepare(spec);
@@ -41,7 +33,6 @@ final class MfshaSystem implements SystemUnderTest {
     @Override
     public void awaitReady(Duration timeout) throws IOException, InterruptedException, TimeoutException {
         AgentStatus leader = lab.awaitLeader(0, timeout);
-        epochBefore = leader.epoch();
         for (Host host : lab.hosts(HostKind.CANDIDATE)) {
             if (!host.name().equals(leader.node())) {
                 lab.awaitHot(host.name(), timeout);
@@ -63,23 +54,5 @@ final class MfshaSystem implements SystemUnderTest {
     @Override
     public void switchOver(String leader) throws IOException, InterruptedException {
         lab.switchover(Optional.of(lab.otherCandidate(leader)));
-    }
-
-    @Override
-    public Optional<TakeoverTimes> takeoverTimes(DualTimestamp event, String successor)
-            throws IOException, InterruptedException {
-        TakeoverInfo takeover;
-        try {
-            takeover = Await.value(
-                    "the takeover record",
-                    TAKEOVER_RECORD_TIMEOUT,
-                    () -> lab.agent(successor).takeoverSince(epochBefore));
-        } catch (TimeoutException _) {
-            return Optional.empty(); // The successor is serving; only the timing is unknown.
-        }
-        Map<String, Long> phases = new LinkedHashMap<>();
-        phases.put("notice", (takeover.startedAtEpochMillis() - event.epochMillis()) * 1000);
-        phases.putAll(takeover.phaseMicros());
-        return Optional.of(new TakeoverTimes(takeover.listeningAtEpochMillis() - event.epochMillis(), phases));
     }
 }

@@ -9,17 +9,13 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
-import org.mfsha.lab.load.DualTimestamp;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
@@ -32,7 +28,6 @@ import org.mfsha.moosefs.files.MetadataFile;
  */
 final class ScriptedSystem implements SystemUnderTest {
     private static final Duration STOP_TIMEOUT = Duration.ofMinutes(2);
-    private static final String LISTENING_PHASE = "restore-to-listening";
 
     private final Lab lab;
     private final String managerProgram;
@@ -258,39 +253,6 @@ final class ScriptedSystem implements SystemUnderTest {
                 "exit of the failover manager on " + leader,
                 STOP_TIMEOUT,
                 () -> HostProcess.read(Long.parseLong(managerPid)).isEmpty());
-    }
-
-    @Override
-    public Optional<TakeoverTimes> takeoverTimes(DualTimestamp event, String successor) throws IOException {
-        Path phases = stateFile(lab.host(successor), "phases");
-        return Files.exists(phases)
-                ? parseTakeoverTimes(event.epochMillis(), Files.readAllLines(phases))
-                : Optional.empty();
-    }
-
-    /**
-     * Parses the timestamps that the scripts record. They write one line, {@code NAME NANOSECONDS}, at the end of each
-     * phase.
-     *
-     * @param epochMillis the time of the fault; older timestamps belong to an earlier takeover
-     * @return the timing of the takeover after the fault, or empty if mfsmaster did not start listening
-     */
-    static Optional<TakeoverTimes> parseTakeoverTimes(long epochMillis, List<String> lines) {
-        Map<String, Long> phases = new LinkedHashMap<>();
-        double previous = epochMillis;
-        for (String line : lines) {
-            String[] fields = line.split(" ", 2);
-            double at = Long.parseLong(fields[1]) / 1e6;
-            if (at < epochMillis) {
-                continue;
-            }
-            phases.put(fields[0], Math.round((at - previous) * 1000));
-            previous = at;
-            if (fields[0].equals(LISTENING_PHASE)) {
-                return Optional.of(new TakeoverTimes(at - epochMillis, phases));
-            }
-        }
-        return Optional.empty();
     }
 
     private void configure(Host host) throws IOException {

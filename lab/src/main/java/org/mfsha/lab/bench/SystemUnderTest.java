@@ -3,7 +3,6 @@ package org.mfsha.lab.bench;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -11,9 +10,7 @@ import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.ProcessSelector;
-import org.mfsha.lab.bench.Trial.Case;
 import org.mfsha.lab.bench.Trial.Tool;
-import org.mfsha.lab.load.DualTimestamp;
 import org.mfsha.lab.system.Await;
 
 /** A failover tool under test. Each instance has its own lab with two or three candidates. */
@@ -25,16 +22,8 @@ interface SystemUnderTest {
     long POLL_INTERVAL_MILLIS = 100;
 
     /**
-     * The timing of a takeover, as reported by the tool.
-     *
-     * @param listeningMillis the time from the fault until the new mfsmaster was listening
-     * @param phaseMicros the durations of the phases in order; the first phase starts at the fault
-     */
-    record TakeoverTimes(double listeningMillis, Map<String, Long> phaseMicros) {}
-
-    /**
-     * Creates the lab for a tool without starting it. A new tool needs a line here, a constant in {@link Tool}, and a
-     * colour in scripts/bench-report.
+     * Creates the lab for a tool without starting it. A new tool needs a line here, a constant in {@link Tool}, and an
+     * entry in {@code scripts/benchreport/waits.py}.
      *
      * @param spec a cluster for mfsha; its witness is removed for tools that have no use for it
      */
@@ -49,16 +38,6 @@ interface SystemUnderTest {
             case KEEPALIVED -> ScriptedSystem.keepalived(Lab.prepare(withoutWitness.asBare()));
             case MFSHA -> new MfshaSystem(spec);
         };
-    }
-
-    /** Injects a fault on the leader. */
-    default void inject(Case fault, String leader) throws IOException, InterruptedException, TimeoutException {
-        ProcessSelector master = ProcessSelector.MFSMASTER;
-        switch (fault) {
-            case HOST_LOSS -> lab().powerOff(leader);
-            case PROCESS_KILL -> Lab.requireMatch(lab().kill(leader, master), master, leader);
-            case SWITCHOVER -> switchOver(leader);
-        }
     }
 
     /**
@@ -101,12 +80,4 @@ interface SystemUnderTest {
      * the switchover is complete.
      */
     void switchOver(String leader) throws IOException, InterruptedException, TimeoutException;
-
-    /**
-     * Returns the timing that the tool recorded for the takeover after the given fault.
-     *
-     * @param successor the candidate that is now serving
-     */
-    Optional<TakeoverTimes> takeoverTimes(DualTimestamp event, String successor)
-            throws IOException, InterruptedException;
 }

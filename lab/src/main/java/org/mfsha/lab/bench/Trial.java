@@ -18,13 +18,6 @@ record Trial(int run, Tool tool, long files) {
         KEEPALIVED
     }
 
-    /** The fault that a trial injects on the leader. */
-    enum Case {
-        HOST_LOSS,
-        PROCESS_KILL,
-        SWITCHOVER
-    }
-
     /** Returns the name of a constant in cell names and records. */
     static String id(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
