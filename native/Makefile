@@ -38,7 +38,7 @@ $(OUT)/%: Makefile
 	$(CC) $(CFLAGS) $(filter %.c,$^) $(LDFLAGS) -o $@
 
 # The tests that need only a C compiler. EMULATOR runs programs that were built for another architecture.
-TESTS := condition-test interposer-test clients-test loans-test
+TESTS := condition-test interposer-test clients-test loans-test locks-test
 
 test: $(addprefix $(OUT)/,$(TESTS))
 	for test in $^; do $(EMULATOR) $$test || exit; done

@@ -133,6 +133,7 @@ static void interpret(const char *text, size_t length) {
         dependencies_add_entry(&entry);
         records_add_entry(&entry);
         owners_add_entry(&entry);
+        locks_add_entry(&entry);
         conversions_add_entry(&entry);
     } else {
         dependencies_add_barrier();

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Follows the requests of a client, and pairs each reply with its request. dependencies.c, records.c, owners.c
- * and conversions.c need that.
+ * Follows the requests of a client, and pairs each reply with its request. dependencies.c, records.c, owners.c,
+ * locks.c and conversions.c need that.
  *
  * A client is not trusted. Only the first bytes of a request and one byte of flags are read, and no length or number
  * in them is used as a size. If a client does anything that a mount does not do, its connection becomes opaque: all its
@@ -116,7 +116,7 @@ static bool is_fenced(const struct client *client, struct reply reply) {
         return false;
     }
     const int64_t sequence = LOAD(control->fence_sequence);
-    bool is_listed = false;
+    bool is_listed = client->session <= LOAD(control->fenced_up_to);
     for (int i = 0; i < MAX_FENCED_SESSIONS && !is_listed; i++) {
         is_listed = LOAD(control->fenced_sessions[i]) == client->session;
     }
@@ -185,7 +185,8 @@ size_t client_limit_read(const struct client *client, size_t capacity) {
     return client->due_conversions > 0 && missing < capacity ? (size_t) missing : capacity;
 }
 
-/* Follows the requests in the bytes that mfsmaster has read. Of an opaque client, only owners.c gets them. */
+/* Follows the requests in the bytes that mfsmaster has read. Of an opaque client, only owners.c and locks.c get them.
+ */
 void client_scan_input(struct client *client, const uint8_t *bytes, size_t length) {
     while (length > 0) {
         const uint64_t missing = request_length(client) - client->received;
@@ -207,6 +208,8 @@ void client_scan_input(struct client *client, const uint8_t *bytes, size_t lengt
         if (client->received == request_length(client)) {
             if (type == CLTOMA_FUSE_WRITE_CHUNK) {
                 owners_on_request(client, client->received);
+            } else if (type == CLTOMA_SESSION_COMMAND) {
+                locks_on_removal_request(client, client->received);
             } else if (client->phase != OPAQUE) {
                 on_request(client, type, client->received);
             }

@@ -84,6 +84,10 @@ static int64_t scan_message(struct connection *connection, const struct iovec *p
     if (connection->role != CLIENT) {
         return connection->role == AGENT ? 0 : status->end;
     }
+    const uint32_t removed = locks_scan_output(&connection->client, part);
+    if (removed != 0) {
+        agent_report((struct event) {SESSION_REMOVED, connection->peer, removed, 0});
+    }
     const bool had_session = connection->client.has_session;
     const int64_t version = client_scan_output(&connection->client, part);
     if (connection->client.has_session && !had_session) {

@@ -194,6 +194,8 @@ EXPORTED ssize_t read(int fd, void *buffer, size_t capacity) {
         client_scan_input(&connection->client, buffer, (size_t) length);
     } else if (connection->role == METALOGGER) {
         records_scan_input(&connection->metalogger, buffer, (size_t) length);
+    } else if (connection->role == AGENT) {
+        locks_admit_unlocks(buffer, (size_t) length);
     }
     return length;
 }

@@ -15,7 +15,7 @@
  * The environment variable with the path of the agent's socket. Change its number with any layout in this file, so that
  * the library of another release stays inactive. Interposer.java has the name too.
  */
-#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_10"
+#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_11"
 
 #define MAX_STANDBYS 16 /* also in ReplyControl.java */
 
@@ -81,6 +81,7 @@ struct control {
      */
     int64_t fence_sequence;
     uint32_t fenced_sessions[MAX_FENCED_SESSIONS];
+    int64_t fenced_up_to; /* the same applies to every session up to this ID */
 
     /* These do not change after the interposer has received the page. */
     int64_t metalogger_port;  /* connections to this port are not held */
@@ -127,7 +128,18 @@ struct ring {
 #define PEER_SLOTS 32768
 #define PEER_BITS 48
 
-/* Describes the registrations of each session, in the slots at the remainder of its ID. Written by the interposer. */
+#define CHUNK_LOCK_SLOTS 16384 /* also in Interposer.java */
+
+/* A chunk lock lasts for 120 s (LOCKTIMEOUT in chunks.c). It must not expire while mfsmaster executes its unlock. */
+#define RELEASABLE_SECONDS 115
+
+struct chunk_lock {
+    uint64_t chunk;   /* 0 in an unused slot */
+    uint32_t seconds; /* the timestamp of its entry */
+    uint32_t session; /* 0 until mfsmaster has offered the grant */
+};
+
+/* Describes each session, in the slots at the remainder of its ID, and its chunk locks. Written by the interposer. */
 struct registrations {
     /* The session ID in the upper half, and in the lower one a counter of the reconnections that mfsmaster refused. */
     uint64_t refusals[REFUSAL_SLOTS];
@@ -137,6 +149,8 @@ struct registrations {
 
     /* The session ID divided by PEER_SLOTS, then the address and the port of its last accepted registration. */
     uint64_t peers[PEER_SLOTS];
+
+    struct chunk_lock chunk_locks[CHUNK_LOCK_SLOTS]; /* see locks.c */
 };
 
 struct status_page {
@@ -184,6 +198,7 @@ enum {
     REGISTRATION_STOPPED = 3,
     REGISTRATION_REFUSED = 4,
     REGISTRATION_HELD = 5,
+    SESSION_REMOVED = 6,
 };
 
 /* A message from the interposer consists of 1 to MAX_EVENTS of these. */
@@ -257,6 +272,12 @@ static inline int64_t clock_nanos(clockid_t clock) {
     struct timespec now;
     clock_gettime(clock, &now);
     return now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
+}
+
+/* Returns the session that holds a lock, or 0 if that is unknown or the lock is about to expire. */
+static inline uint32_t releasable_holder(const struct chunk_lock *lock) {
+    const int64_t age = clock_nanos(CLOCK_REALTIME) / INT64_C(1000000000) - LOAD(lock->seconds);
+    return LOAD(lock->chunk) != 0 && age < RELEASABLE_SECONDS ? LOAD(lock->session) : 0;
 }
 
 #endif

@@ -217,6 +217,11 @@ int control_fence_sessions(struct link *link, const int64_t *sessions, int count
     return 0;
 }
 
+int control_fence_up_to(struct link *link, int64_t session) {
+    STORE(link->control->fenced_up_to, session);
+    return 0;
+}
+
 /* Passes one end of a new socket pair to the interposer, and returns the other. */
 static int share_pair(struct link *link, int type, struct agent_message message) {
     int pair[2];
@@ -285,6 +290,22 @@ int64_t control_fenced_refusals(const struct link *link, int64_t session) {
 int64_t control_peer_of(const struct link *link, int64_t session) {
     const uint64_t slot = LOAD(registrations_of(link)->peers[(uint64_t) session % PEER_SLOTS]);
     return slot >> PEER_BITS == (uint64_t) session / PEER_SLOTS ? (int64_t) (slot % (UINT64_C(1) << PEER_BITS)) : 0;
+}
+
+/*
+ * Lists the chunk and the session of each lock that can be released, and returns the number of these pairs. A lock that
+ * changes meanwhile can yield a wrong pair, whose unlock the interposer does not pass.
+ */
+int64_t control_chunk_locks(const struct link *link, int64_t pairs[2 * CHUNK_LOCK_SLOTS]) {
+    int64_t count = 0;
+    for (int i = 0; i < CHUNK_LOCK_SLOTS; i++) {
+        const struct chunk_lock *lock = &registrations_of(link)->chunk_locks[i];
+        pairs[2 * count] = (int64_t) LOAD(lock->chunk);
+        if (pairs[2 * count] != 0 && (pairs[2 * count + 1] = releasable_holder(lock)) != 0) {
+            count++;
+        }
+    }
+    return count;
 }
 
 int64_t control_records_size(void) {

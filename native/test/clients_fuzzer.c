@@ -7,6 +7,7 @@
 #include "../interposer/dependencies.c"
 #include "../interposer/early_opens.c"
 #include "../interposer/entry.c"
+#include "../interposer/locks.c"
 #include "../interposer/owners.c"
 #include "../interposer/records.c"
 #include "check.h"
@@ -70,6 +71,7 @@ static void add_line(const char *line, size_t length) {
         dependencies_add_entry(&entry);
         records_add_entry(&entry);
         owners_add_entry(&entry);
+        locks_add_entry(&entry);
         conversions_add_entry(&entry);
     } else {
         dependencies_add_barrier();
@@ -89,6 +91,7 @@ static void check_record(const struct reply_record *record, const struct iovec *
 
 static int64_t scan_output(struct client *client, const struct iovec *part, struct result *result) {
     const uint64_t count = ring->count;
+    locks_scan_output(client, part);
     const int64_t type = message_type(part), needed = client_scan_output(client, part);
     if (client->phase != REGISTERED) {
         CHECK(needed == status->end && ring->count == count);

@@ -82,6 +82,7 @@ static ssize_t limited_writev(int fd, const struct iovec *parts, int count) {
 #include "../interposer/early_opens.c"
 #include "../interposer/entry.c"
 #include "../interposer/loans.c"
+#include "../interposer/locks.c"
 #include "../interposer/main_loop.c"
 #include "../interposer/owners.c"
 #include "../interposer/records.c"

@@ -4,6 +4,7 @@
 #include "../interposer/dependencies.c"
 #include "../interposer/early_opens.c"
 #include "../interposer/entry.c"
+#include "../interposer/locks.c"
 #include "../interposer/owners.c"
 #include "../interposer/records.c"
 #include "check.h"
@@ -12,6 +13,7 @@
 const struct control *control;
 struct status *status;
 struct ring *ring;
+struct registrations *registrations;
 
 int LLVMFuzzerTestOneInput(const uint8_t *input, size_t length) {
     struct scanner whole = {0}, pieces = {0};

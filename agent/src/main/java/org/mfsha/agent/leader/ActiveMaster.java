@@ -193,10 +193,16 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
         this.announcements = new LateAnnouncements(virtualIp.announcements()::announceAgain, this::awaitsPeers);
         this.reverted = new RevertedChunkReporter(this, tailer, firstVersion, cluster.history());
         this.mounts = new MountMonitor(
-                virtualIp.endpoint(), master().interposer(), recovery.formerPeers(), previousMounts, hostNames);
+                virtualIp.endpoint(),
+                master().interposer(),
+                recovery.formerPeers(),
+                previousMounts,
+                settings.virtualIpAddresses(),
+                hostNames);
         this.fence = EvictionFence.of(
                 context.evictions(), cluster, context.network(), epoch(), master().interposer(), mounts, hostNames);
-        this.abandonedLocks = AbandonedChunkLocks.of(firstVersion, cluster, context.network(), context.stepDown());
+        this.abandonedLocks = new AbandonedChunkLocks(
+                master().interposer()::chunkLocks, chunks.unlocker(), mounts::hostOf, recovery::mountEnded);
         // The recovery is cancelled before the deletions are forgotten, because it would then enable the chunk jobs.
         this.leadership = new Leadership(
                 closed,
@@ -263,7 +269,7 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
         List<Entry> tasks = new ArrayList<>();
         // First, because all replies wait for its first round.
         tasks.add(new Entry("sync-replication", Kind.ESSENTIAL, standbys));
-        tasks.addAll(chunks.entries(interposer, recovery.pacing()));
+        tasks.addAll(chunks.entries(interposer, recovery.pacing(), abandonedLocks));
         tasks.addAll(List.of(
                 new Entry("mount-monitor", Kind.VIRTUAL, mounts),
                 new Entry("eviction-fence", Kind.OPTIONAL, fence),

@@ -22,7 +22,6 @@ import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.leader.ActiveMaster;
 import org.mfsha.agent.leader.ReplayBarrier;
-import org.mfsha.agent.leader.connections.AbandonedChunkLocks;
 import org.mfsha.agent.leader.tasks.LeaderContext;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.standby.Standby;
@@ -450,9 +449,6 @@ public final class ReplicaController
                 .add(
                         Requests.AWAIT_REPLAY,
                         version -> ReplayBarrier.reply(lifecycle.state().ifHot(), version))
-                .add(
-                        Requests.ABANDONED_LOCKS,
-                        since -> AbandonedChunkLocks.reply(lifecycle.state().ifHot(), since))
                 .add(
                         Requests.RESERVATIONS,
                         epoch -> leaderController.reservations().offered(epoch.value()))

@@ -604,7 +604,7 @@ final class ProxyLoopIT implements ProxyLoop.Host {
                 List.of(), List.of(), absentFor.keySet(), openFiles, UnansweredChanges.NONE, Map.of());
         var previous = new PreviousMaster(
                 inherited,
-                new PreviousMounts(Map.of(), absentFor, Set.of()),
+                new PreviousMounts(Map.of(), Set.of(), absentFor, Set.of()),
                 ChunkResolution.NONE,
                 Set.of(),
                 List.of(),

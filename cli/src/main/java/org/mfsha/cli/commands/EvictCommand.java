@@ -27,8 +27,8 @@ import picocli.CommandLine.Parameters;
             "Release the file locks of a host that is off, so that its services can start elsewhere. The command"
                     + " removes the sessions of that host's mounts, and a recovery stops waiting for the host. It first"
                     + " shows the mounts and the locked files. It refuses, with exit status 1, if any node sees a sign"
-                    + " of life. A node that reboots releases its own locks, and does not need this command."
-                    + " If the host was writing to a file, the leader then switches over, which unblocks that file.",
+                    + " of life. The status is also 1 if a mount keeps its locks because its host is unknown."
+                    + " A node that reboots releases its own locks, and does not need this command.",
             "",
             "MAKE SURE THAT THE HOST IS OFF. If it is only cut off, its programs keep running without their locks. "
                     + "Its mounts are refused when it returns, but a write that has begun can still reach the "

@@ -1,146 +1,26 @@
 package org.mfsha.lab.shortpause;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.mfsha.lab.LockingService;
-import org.mfsha.lab.fixture.ChunkCopies;
-import org.mfsha.lab.fixture.ChunkCopies.ChunkCopy;
-import org.mfsha.lab.fixture.Cluster;
-import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
-/**
- * Tests that a chunk is usable as soon as its writer is known to have ended, and not earlier. An idle mount has the
- * file open, so the changelog alone does not show the writer.
- */
+/** Tests that a chunk is usable as soon as its writer is known to have ended, and not earlier. */
 @Tag("moosefs")
-class EndedWriterLabTest extends LockedFilesTests {
-    /** Well below the 81 s and 120 s after which the waits end by themselves. */
-    private static final Duration BELOW_THE_WAIT = Duration.ofSeconds(25);
-
-    private FileChannel idle;
-
-    /** Every host gets a copy, so that the loss of any of them affects the chunk. */
-    @BeforeEach
-    void createFile() throws Exception {
-        String copies = cluster.lab().host("client1").moosefs().version().major() >= 4 ? "3CP" : "3";
-        assertThat(cluster.on(
-                        "client1", "mfssetsclass", copies, mounted("client1").toString()))
-                .returns(0, Commands.Result::exit);
-        idle = FileChannel.open(image("client1"), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-        overwrite(idle, name);
-    }
-
-    @AfterEach
-    void closeFile() throws IOException {
-        idle.close();
-    }
-
-    private Path image(String host) throws Exception {
-        return mounted(host).resolve("image");
-    }
-
-    private static FileChannel overwrite(FileChannel file, String text) throws IOException {
-        file.write(ByteBuffer.wrap(text.getBytes(US_ASCII)), 0);
-        file.force(true);
-        return file;
-    }
-
-    /** Starts a write that gets the chunk's lock, but reaches no chunkserver. */
-    private void stallWrite(String host) throws Exception {
-        Path file = image(host);
-        if (cluster.lab().host(host).hasAgent()) {
-            LockingService.awaitRecorded(
-                    cluster.lab().host(host), cluster.lab().host(host).mountPoint());
-        }
-        cluster.dropOutput(host, "tcp dport 9422");
-        List<String> write = List.of("sh", "-c", "printf stalled | dd of=\"$0\" conv=notrunc,fsync", file.toString());
-        Commands.start(
-                cluster.lab().host(host).namespace().inside(write), Files.createTempFile(directory, "writer", ".log"));
-        awaitLock();
-    }
-
-    /** Waits until a standby's changelog shows that a second write has locked the chunk. */
-    private void awaitLock() throws Exception {
-        String write = "|WRITE(" + Files.getAttribute(image("client1"), "unix:ino") + ",";
-        Await.until("a write that holds its chunk lock", Cluster.TIMEOUT, () -> {
-            List<String> entries = changelog().stream()
-                    .filter(entry -> entry.contains(write) || entry.contains("|UNLOCK("))
-                    .dropWhile(entry -> !entry.contains(write))
-                    .toList();
-            return entries.size() > 1 && entries.getLast().contains(write);
-        });
-    }
-
-    private List<String> changelog() throws IOException {
-        try (var replicas = Files.list(cluster.lab().host(standby).var("mfsha").resolve("replicas"))) {
-            return Files.readAllLines(
-                    replicas.max(Path::compareTo).orElseThrow().resolve("changelog.0.mfs"), ISO_8859_1);
-        }
-    }
-
-    private static <T> FutureTask<T> inBackground(Callable<T> call) {
-        var task = new FutureTask<>(call);
-        Thread.ofPlatform().daemon().name("request").start(task);
-        return task;
-    }
-
-    /** Reads and overwrites the file on a host, and checks the chunk's newest copies on the chunkservers' disks. */
-    private void assertServiceRuns(String host) throws Exception {
-        Path file = image(host);
-        long start = System.nanoTime();
-        assertThat(Await.within("a read", BELOW_THE_WAIT, () -> Files.readString(file)))
-                .isEqualTo(name);
-        long read = System.nanoTime();
-        try (FileChannel moved = FileChannel.open(file, StandardOpenOption.WRITE)) {
-            Await.within("a write", BELOW_THE_WAIT, () -> overwrite(moved, "moved:" + name));
-        }
-        System.out.printf(
-                "read after %d ms, write after %d ms%n",
-                TimeUnit.NANOSECONDS.toMillis(read - start), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
-        assertStored("moved:" + name);
-    }
-
-    private void assertStored(String text) throws IOException {
-        int found = 0;
-        for (List<ChunkCopy> copies :
-                new ChunkCopies(cluster.lab()).onCandidates().values()) {
-            long newest = copies.stream()
-                    .max(Comparator.comparingLong(ChunkCopy::version))
-                    .orElseThrow()
-                    .version();
-            for (ChunkCopy copy : copies) {
-                String content = new String(copy.content(), US_ASCII);
-                if (copy.version() == newest && content.contains(name.substring(8))) {
-                    assertThat(content).as(copy.toString()).startsWith(text);
-                    found++;
-                }
-            }
-        }
-        assertThat(found).as("the copies of the newest version").isPositive();
-    }
-
+class EndedWriterLabTest extends StalledWriteTests {
     @Test
-    void evictionOfALostLeaderUnlocksItsChunkWithoutASwitchover() throws Exception {
+    void evictionOfALostLeaderUnlocksItsChunk() throws Exception {
         stallWrite(leader);
         cluster.lab().powerOff(leader);
         long next = cluster.awaitLeaderAbove(epoch).epoch();
@@ -160,6 +40,7 @@ class EndedWriterLabTest extends LockedFilesTests {
         evict(standby);
 
         assertServiceRuns("client2");
+        assertThat(cluster.leader().epoch()).isEqualTo(epoch);
     }
 
     @Test
@@ -175,12 +56,19 @@ class EndedWriterLabTest extends LockedFilesTests {
 
     @Test
     void silentClientKeepsItsChunkUntilItIsEvicted() throws Exception {
+        mounted("client2");
+        cluster.lab().powerOff("client2");
+        cluster.lab().powerOn("client2");
         stallWrite("client2");
         cluster.lab().powerOff("client2");
         FutureTask<FileChannel> write = inBackground(() -> overwrite(idle, "waits:" + name));
-        image(standby);
-        cluster.lab().powerOff(standby);
-        evict(standby);
+        String earlierMount = Pattern.compile("\\(session (\\d+)\\)")
+                .matcher(evict(address("client2"), "--dry-run").output())
+                .results()
+                .map(match -> match.group(1))
+                .min(Comparator.comparingLong(Long::parseLong))
+                .orElseThrow();
+        evict(address("client2"), "--session", earlierMount);
         Thread.sleep(Duration.ofSeconds(3)); // No event shows that nothing happens.
         assertThat(write).isNotDone();
         assertThat(cluster.leader().epoch()).isEqualTo(epoch);

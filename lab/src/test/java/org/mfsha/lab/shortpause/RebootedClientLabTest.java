@@ -21,7 +21,7 @@ import org.mfsha.lab.system.Commands;
 /** Tests that the client package releases the locks of its own host after a reboot, and no others. */
 @Tag("long")
 @Tag("moosefs")
-class RebootedClientLabTest extends LockedFilesTests {
+class RebootedClientLabTest extends StalledWriteTests {
     private static final String PROGRAM = System.getProperty("mfsha.root") + "/packaging/client/mounts";
 
     /** The lab's hosts share one mount table, so the recorder gets a copy in which only its host's mount is left. */
@@ -81,6 +81,21 @@ class RebootedClientLabTest extends LockedFilesTests {
 
         startServices("client2", FLOCK);
         assertThat(state).isEmptyDirectory();
+    }
+
+    @Test
+    void rebootUnlocksTheChunkThatTheClientWasWriting() throws Exception {
+        stallWrite("client2");
+        long version = storedVersion();
+        cluster.lab().powerOff("client2");
+        changeBootId();
+        cluster.on("client2", "nft", "delete", "table", "ip", "fault");
+        cluster.lab().powerOn("client2");
+
+        assertThat(release("client2").output()).contains("released the locks");
+
+        assertServiceRuns("client2");
+        assertThat(storedVersion()).as("the chunk's version").isGreaterThan(version);
     }
 
     @Test

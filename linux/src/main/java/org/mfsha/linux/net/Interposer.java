@@ -43,13 +43,14 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     public static final int MAX_FENCED_SESSIONS = 4096;
 
     /** Must equal {@code CHANNEL_VARIABLE} in {@code native/interposer/shared.h}. */
-    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_10";
+    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_11";
 
     // The values of enum lending in native/interposer/shared.h.
     private static final long NOT_LENDING = 0;
     private static final long HOLDING = 1;
     private static final long LENDING = 2;
 
+    private static final int CHUNK_LOCK_SLOTS = 16_384;
     private static final int MAX_EVENTS = 256;
     private static final int EVENT_FIELDS = 4;
 
@@ -77,6 +78,10 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     private static final NativeFunction ADMIT = SynchronousLibrary.bind("control_admit", INT, POINTER, LONG);
     private static final NativeFunction FENCE_SESSIONS =
             SynchronousLibrary.bind("control_fence_sessions", INT, POINTER, POINTER, INT);
+    private static final NativeFunction FENCE_UP_TO =
+            SynchronousLibrary.bind("control_fence_up_to", INT, POINTER, LONG);
+    private static final NativeFunction CHUNK_LOCKS =
+            SynchronousLibrary.bind("control_chunk_locks", LONG, POINTER, POINTER);
     private static final NativeFunction OPEN_LOANS = SynchronousLibrary.bind("control_open_loans", INT, POINTER);
     private static final NativeFunction CONNECT_AS = SynchronousLibrary.bind("control_connect_as", INT, POINTER, LONG);
     private static final NativeFunction LEND = SynchronousLibrary.bind("control_lend", INT, POINTER, LONG, LONG);
@@ -351,8 +356,11 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     /**
      * Sets the sessions whose clients do not learn that mfsmaster has removed them, so that they get no new session.
      * Until the first call, that applies to all sessions. Those beyond {@link #MAX_FENCED_SESSIONS} are ignored.
+     *
+     * @param upTo every session up to this ID is fenced too
      */
-    public void fenceSessions(long[] sessions) {
+    public void fenceSessions(long[] sessions, long upTo) {
+        callIfOpen(FENCE_UP_TO, link, upTo); // First, because it replaces sessions that leave the list.
         try (Arena callArena = Arena.ofConfined()) {
             callIfOpen(FENCE_SESSIONS, link, callArena.allocateFrom(ValueLayout.JAVA_LONG, sessions), sessions.length);
         }
@@ -407,6 +415,20 @@ public final class Interposer implements ReplyControl, AutoCloseable {
         return peer == 0
                 ? Optional.empty()
                 : Optional.of(new SocketName((int) (peer >>> Character.SIZE), (char) peer).toSocketAddress());
+    }
+
+    /**
+     * Returns the chunk locks that this mfsmaster has granted, except those that expire within five seconds. Some are
+     * missing if thousands are held at once, and one that is changing can be wrong ({@code native/interposer/locks.c}).
+     */
+    public List<GrantedLock> chunkLocks() {
+        try (Arena callArena = Arena.ofConfined()) {
+            MemorySegment pairs = callArena.allocate(LONG, 2L * CHUNK_LOCK_SLOTS);
+            return IntStream.range(0, (int) callIfOpen(CHUNK_LOCKS, link, pairs))
+                    .mapToObj(
+                            at -> new GrantedLock(pairs.getAtIndex(LONG, 2L * at), pairs.getAtIndex(LONG, 2L * at + 1)))
+                    .toList();
+        }
     }
 
     /** Returns the number of replications that mfsmaster has ordered; 0 after {@link #close}. */

@@ -5,8 +5,8 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /**
- * A report of the {@link Interposer} about a connection between mfsmaster and a chunkserver. The connection is
- * identified by the chunkserver's end: 32 bits of IPv4 address, and then 16 bits of port.
+ * A report of the {@link Interposer} about one of mfsmaster's connections. The connection is identified by the
+ * peer's end: 32 bits of IPv4 address, and then 16 bits of port.
  */
 public sealed interface InterposerEvent {
     /**
@@ -30,8 +30,7 @@ public sealed interface InterposerEvent {
     record RegistrationRefused(long connection) implements InterposerEvent {
         /** Returns the address from which it has connected. */
         public Inet4Address source() {
-            // A literal without dots is the address as one number.
-            return Inet4Address.ofLiteral(Integer.toUnsignedString((int) (connection >>> Short.SIZE)));
+            return addressOf(connection);
         }
     }
 
@@ -41,6 +40,14 @@ public sealed interface InterposerEvent {
      * @param announced the address at which it accepts clients, before mfsmaster remaps it
      */
     record RegistrationHeld(long connection, InetSocketAddress announced, long ticket) implements InterposerEvent {}
+
+    /** mfsmaster has removed a session at the request of a host. This report may be lost. */
+    record SessionRemoved(Inet4Address requester, long session) implements InterposerEvent {}
+
+    private static Inet4Address addressOf(long connection) {
+        // A literal without dots is the address as one number.
+        return Inet4Address.ofLiteral(Integer.toUnsignedString((int) (connection >>> Short.SIZE)));
+    }
 
     /** Decodes a {@code struct event} of {@code native/interposer/shared.h}; empty if its kind is unknown. */
     static Optional<InterposerEvent> of(long kind, long connection, long value, long serial) {
@@ -54,6 +61,7 @@ public sealed interface InterposerEvent {
                         connection,
                         new SocketName((int) (value >>> Character.SIZE), (char) value).toSocketAddress(),
                         serial));
+            case 6 -> Optional.of(new SessionRemoved(addressOf(connection), value));
             default -> Optional.empty();
         };
     }

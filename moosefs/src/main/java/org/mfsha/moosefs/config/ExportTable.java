@@ -123,6 +123,19 @@ public final class ExportTable {
                 .findFirst();
     }
 
+    /** Returns a request for each export under which a mount may write. Its directory may not exist. */
+    public List<Request> requestsForWriting(int version) {
+        return entries.stream()
+                .filter(entry -> !entry.directory.equals(TRASH))
+                .map(entry -> new Request(
+                        entry.clients.anyAddress(),
+                        version,
+                        entry.directory.isEmpty() ? "/" : entry.directory,
+                        entry.options.password()))
+                .filter(request -> rightsOf(request) == Rights.WRITABLE)
+                .toList();
+    }
+
     /** Returns the rights that a mount gets when it registers. */
     public Rights rightsOf(Request request) {
         String mounted = normalize(request.directory());

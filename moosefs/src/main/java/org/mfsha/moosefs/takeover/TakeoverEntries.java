@@ -398,7 +398,8 @@ public final class TakeoverEntries implements AutoCloseable {
         }
         boolean safe = !lost.mayExist()
                 || (nextChunkId.isKnown() && (!lost.mayHaveReachedClients() || freeInodes.covers(lost)));
-        var previous = new PreviousMounts(mounts.hosts(), sessions.disconnectedFor(lastSeconds, seconds), unmounted);
+        var previous = new PreviousMounts(
+                mounts.hosts(), mounts.movable(), sessions.disconnectedFor(lastSeconds, seconds), unmounted);
         return new Plan(entries, inherited(writes, unanswered, seconds).withPresumed(presumed), safe, previous);
     }
 

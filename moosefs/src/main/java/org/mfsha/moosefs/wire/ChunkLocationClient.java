@@ -46,7 +46,7 @@ public final class ChunkLocationClient implements ChunkLocations, AutoCloseable 
             throws IOException {
         var channel = new PacketChannel(connection, MAX_PAYLOAD_BYTES);
         return new ChunkLocationClient(
-                channel, RootSession.open(channel, master, MOUNT_POINT, passwordDigest, timeout));
+                channel, RootSession.open(channel, master, MOUNT_POINT, "/", passwordDigest, timeout));
     }
 
     @Override

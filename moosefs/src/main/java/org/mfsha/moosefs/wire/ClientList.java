@@ -45,7 +45,7 @@ public record ClientList(List<Client> clients) {
                     (in.u8() & READ_ONLY) != 0));
             in.skip(4 * 4 + counters * 8); // mapped ids, operation counts of the current and the previous hour
         }
-        clients.removeIf(client -> client.mountPoint().equals(ChunkLocationClient.MOUNT_POINT)); // It is no mount.
+        clients.removeIf(client -> RootSession.belongsToAgent(client.mountPoint()));
         return new ClientList(clients);
     }
 }

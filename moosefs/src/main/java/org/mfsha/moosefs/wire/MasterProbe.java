@@ -174,7 +174,7 @@ public final class MasterProbe implements AutoCloseable {
                 exchangeLocked(SessionList.request(master), Packet.SESSION_LIST_REPLY), master, channel.peer());
         return new SessionList(
                 all.sessions().stream()
-                        .filter(session -> !session.mountPoint().equals(ChunkLocationClient.MOUNT_POINT))
+                        .filter(session -> !RootSession.belongsToAgent(session.mountPoint()))
                         .toList(),
                 all.pause());
     }

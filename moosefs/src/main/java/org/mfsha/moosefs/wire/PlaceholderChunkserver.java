@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
@@ -26,6 +27,7 @@ public final class PlaceholderChunkserver implements AutoCloseable {
     public static final int PORT = 0;
 
     private static final int CSTOMA_REGISTER = 100;
+    private static final int CSTOMA_CHUNK_DAMAGED = 102;
     private static final int CSTOMA_CURRENT_LOAD = 103;
     private static final int MATOCS_MASTER_ACK = 104;
     private static final byte REGISTER_BEGIN = 60;
@@ -43,15 +45,17 @@ public final class PlaceholderChunkserver implements AutoCloseable {
 
     /**
      * No load, HLSTATUS_OK, and no chunks in transfer. Until mfsmaster gets this, it assumes that the chunkserver scans
-     * its disks, and delays writes and repairs.
+     * its disks, and delays writes and repairs. MooseFS 3 lacks the last field.
      */
-    private static final Packet IDLE = new Packet(CSTOMA_CURRENT_LOAD, new byte[] {0, 0, 0, 0, 1, 0});
+    private final Packet idle;
 
     private final TcpConnection connection;
     private final PacketChannel channel;
     private final Duration timeout;
 
-    private PlaceholderChunkserver(TcpConnection connection, Duration timeout) {
+    private PlaceholderChunkserver(TcpConnection connection, MooseVersion version, Duration timeout) {
+        this.idle =
+                new Packet(CSTOMA_CURRENT_LOAD, Arrays.copyOf(new byte[] {0, 0, 0, 0, 1}, version.major() > 3 ? 6 : 5));
         this.connection = connection;
         this.channel = new PacketChannel(connection, MAX_PAYLOAD_BYTES);
         this.timeout = timeout;
@@ -71,7 +75,7 @@ public final class PlaceholderChunkserver implements AutoCloseable {
     public static PlaceholderChunkserver register(
             InetSocketAddress master, int number, MooseVersion version, Optional<String> authCode, Duration timeout)
             throws IOException {
-        var placeholder = new PlaceholderChunkserver(TcpConnection.openLocally(master, timeout), timeout);
+        var placeholder = new PlaceholderChunkserver(TcpConnection.openLocally(master, timeout), version, timeout);
         try {
             placeholder.register(number, version, authCode);
             return placeholder;
@@ -93,7 +97,7 @@ public final class PlaceholderChunkserver implements AutoCloseable {
         if (reply.length == 0 || reply[0] != ACCEPTED) {
             throw new ProtocolException(channel.peer() + " did not accept the registration; check AUTH_CODE");
         }
-        channel.sendAll(List.of(new Packet(CSTOMA_REGISTER, new byte[] {REGISTER_END}), IDLE));
+        channel.sendAll(List.of(new Packet(CSTOMA_REGISTER, new byte[] {REGISTER_END}), idle));
     }
 
     private static Packet begin(int number, MooseVersion version, byte[] response) {
@@ -120,7 +124,29 @@ public final class PlaceholderChunkserver implements AutoCloseable {
         while (channel.receive(Duration.ofMillis(1)).isPresent()) {
             // mfsmaster has no commands for a chunkserver without chunks and without space.
         }
-        channel.send(IDLE);
+        channel.send(idle);
+    }
+
+    /**
+     * Makes mfsmaster raise the version of these chunks at their next writes. It lists an invalid copy of each on this
+     * placeholder, which it never reads or counts, and forgets after {@link #disconnect} (chunks.c, chunk_damaged and
+     * needverincrease; 3.0.117 and 4.59.2). Returns when mfsmaster has executed the report.
+     */
+    public void reportDamaged(Collection<Long> chunks) throws IOException {
+        ByteBuffer ids = ByteBuffer.allocate(chunks.size() * Long.BYTES);
+        chunks.forEach(ids::putLong);
+        channel.sendAll(List.of(new Packet(CSTOMA_CHUNK_DAMAGED, ids.array()), Packet.empty(Packet.GET_VERSION)));
+        long deadline = System.nanoTime() + timeout.toNanos();
+        Optional<Packet> reply = Optional.empty();
+        while (reply.isEmpty()) {
+            long remaining = deadline - System.nanoTime();
+            if (remaining <= 0) {
+                throw new SocketTimeoutException(
+                        channel.peer() + " did not reply within " + timeout.toMillis() + " ms");
+            }
+            // mfsmaster may first order the deletion of such a copy.
+            reply = channel.receive(Duration.ofNanos(remaining)).filter(packet -> packet.type() == Packet.VERSION);
+        }
     }
 
     /**

@@ -60,16 +60,27 @@ public final class RootSession implements AutoCloseable {
     public static RootSession open(
             Route route, MooseVersion master, String name, Optional<String> passwordDigest, Duration timeout)
             throws IOException {
-        return open(PacketChannel.connect(route, timeout, MAX_PAYLOAD_BYTES), master, name, passwordDigest, timeout);
+        return open(
+                PacketChannel.connect(route, timeout, MAX_PAYLOAD_BYTES), master, name, "/", passwordDigest, timeout);
     }
 
-    /** Creates a session on a connection. Closes the connection if that fails. */
+    /** Returns whether a session with this mount point belongs to the leader's agent, and is therefore no mount. */
+    static boolean belongsToAgent(String mountPoint) {
+        return mountPoint.equals(ChunkLocationClient.MOUNT_POINT) || mountPoint.equals(UnlockClient.MOUNT_POINT);
+    }
+
+    /** Creates a session on a connection, with any export as its root. Closes the connection if that fails. */
     static RootSession open(
-            PacketChannel channel, MooseVersion master, String name, Optional<String> passwordDigest, Duration timeout)
+            PacketChannel channel,
+            MooseVersion master,
+            String name,
+            String directory,
+            Optional<String> passwordDigest,
+            Duration timeout)
             throws IOException {
         var session = new RootSession(channel, master, timeout);
         try {
-            session.register(name, passwordDigest);
+            session.register(name, directory, passwordDigest);
             return session;
         } catch (IOException e) {
             channel.close();
@@ -77,7 +88,7 @@ public final class RootSession implements AutoCloseable {
         }
     }
 
-    private void register(String mountPoint, Optional<String> passwordDigest) throws IOException {
+    private void register(String mountPoint, String directory, Optional<String> passwordDigest) throws IOException {
         byte[] response = new byte[0];
         if (passwordDigest.isPresent()) {
             channel.send(registration(GET_RANDOM, ByteBuffer.allocate(0)));
@@ -85,13 +96,14 @@ public final class RootSession implements AutoCloseable {
             response = Challenge.response(challenge, HexFormat.of().parseHex(passwordDigest.get()));
         }
         byte[] name = (mountPoint + "\0").getBytes(StandardCharsets.US_ASCII);
+        byte[] root = (directory + "\0").getBytes(StandardCharsets.UTF_8);
         // Without the explicit session 0, mfsmaster could continue that of a mount at the same address (iptosesid.c).
-        ByteBuffer body = ByteBuffer.allocate(18 + name.length + response.length)
+        ByteBuffer body = ByteBuffer.allocate(16 + name.length + root.length + response.length)
                 .putInt(master.toWire())
                 .putInt(name.length)
                 .put(name)
-                .putInt(2)
-                .put(new byte[] {'/', 0})
+                .putInt(root.length)
+                .put(root)
                 .putInt(0)
                 .put(response);
         channel.send(registration(NEW_SESSION, body));

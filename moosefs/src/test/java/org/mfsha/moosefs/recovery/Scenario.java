@@ -68,7 +68,7 @@ public final class Scenario {
     }
 
     private void restart() {
-        var mounts = new PreviousMounts(Map.of(), disconnectedFor, unmounted);
+        var mounts = new PreviousMounts(Map.of(), Set.of(), disconnectedFor, unmounted);
         policy = new RecoveryPolicy(
                 new PreviousMaster(inherited, mounts, chunks, carriedOver, restored, evidence, outage, absent), now);
         advance(0);
@@ -132,7 +132,8 @@ public final class Scenario {
     }
 
     public static OpenWrite openWrite(long chunk, long inode, boolean shared) {
-        return new OpenWrite(chunk, inode, 0, shared, false, 0, Duration.ofSeconds(81), Duration.ofMinutes(2), 0);
+        return new OpenWrite(
+                chunk, inode, 0, shared, false, 0, Duration.ofSeconds(81), Duration.ofMinutes(2), 0, Optional.empty());
     }
 
     private static Registration.Progress progress(boolean spaceKnown, boolean finished) {

@@ -10,6 +10,7 @@ import org.mfsha.agent.cluster.ClusterState;
 import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.copies.Admission;
+import org.mfsha.agent.leader.connections.AbandonedChunkLocks;
 import org.mfsha.agent.leader.connections.HostNames;
 import org.mfsha.agent.leader.health.ProtectionWatch;
 import org.mfsha.agent.leader.tasks.LeaderContext;
@@ -40,6 +41,7 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
     private final Placeholders placeholders;
     private final ChunkMonitor monitor;
     private final CensusTask census;
+    private final ChunkUnlocker unlocker;
     private final DeletionVerifier verifier;
     private final UnverifiedChunks unverified;
     private final MovingChunkservers moving;
@@ -51,6 +53,7 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
             Placeholders placeholders,
             ChunkMonitor monitor,
             CensusTask census,
+            ChunkUnlocker unlocker,
             DeletionVerifier verifier,
             UnverifiedChunks unverified,
             MovingChunkservers moving,
@@ -60,6 +63,7 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
         this.placeholders = placeholders;
         this.monitor = monitor;
         this.census = census;
+        this.unlocker = unlocker;
         this.verifier = verifier;
         this.unverified = unverified;
         this.moving = moving;
@@ -116,6 +120,7 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
                 placeholders,
                 monitor,
                 new CensusTask(health, endpoint, promoted.master().interposer(), launcher.configStore(), hostNames::of),
+                new ChunkUnlocker(endpoint, promoted.master().interposer(), launcher.configStore(), placeholders),
                 verifier,
                 unverified,
                 moving,
@@ -156,8 +161,8 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
     }
 
     /** Returns the tasks that the leadership must run. */
-    public List<Entry> entries(Interposer interposer, Pacing pacing) {
-        var deferrals = new DeferralLoop(interposer, deletions, pacing, moving, admission);
+    public List<Entry> entries(Interposer interposer, Pacing pacing, AbandonedChunkLocks locks) {
+        var deferrals = new DeferralLoop(interposer, deletions, pacing, moving, admission, locks);
         return List.of(
                 new Entry("deferred-messages", Kind.OPTIONAL, deferrals),
                 new Entry("poll-deletions", Kind.OPTIONAL, verifier),
@@ -165,6 +170,11 @@ public final class ChunkTasks implements Recovery.ChunkJobs {
                 new Entry("chunk-census", Kind.BACKGROUND, census),
                 new Entry("unverified-chunks", Kind.VIRTUAL, unverified),
                 new Entry("chunk-protections", Kind.VIRTUAL, ProtectionWatch.of(this::failure, stepDown)));
+    }
+
+    /** Returns the access to mfsmaster's chunk locks. */
+    public AbandonedChunkLocks.Unlocker unlocker() {
+        return unlocker;
     }
 
     private Optional<ProtectionWatch.Failure> failure() {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.copies.Admission;
+import org.mfsha.agent.leader.connections.AbandonedChunkLocks;
 import org.mfsha.agent.leader.tasks.LeaderTask;
 import org.mfsha.agent.recovery.Pacing;
 import org.mfsha.linux.BootClock;
@@ -17,7 +18,7 @@ import org.mfsha.node.status.Problem;
 
 /**
  * Passes the messages to chunkservers that the interposer has deferred to the components that decide when they are
- * sent. Also passes on the registrations that it has refused or holds.
+ * sent. Also passes on the registrations that it has refused or holds, and the removals of sessions.
  */
 final class DeferralLoop implements LeaderTask {
     private final Interposer interposer;
@@ -25,6 +26,7 @@ final class DeferralLoop implements LeaderTask {
     private final Pacing pacing;
     private final MovingChunkservers moving;
     private final Admission admission;
+    private final AbandonedChunkLocks locks;
     private boolean hasWaited;
 
     DeferralLoop(
@@ -32,7 +34,9 @@ final class DeferralLoop implements LeaderTask {
             DeletionProtocol deletions,
             Pacing pacing,
             MovingChunkservers moving,
-            Admission admission) {
+            Admission admission,
+            AbandonedChunkLocks locks) {
+        this.locks = locks;
         this.admission = admission;
         this.interposer = interposer;
         this.deletions = deletions;
@@ -78,6 +82,8 @@ final class DeferralLoop implements LeaderTask {
             case InterposerEvent.RegistrationRefused refused -> moving.onRefused(refused.source(), BootClock.nanos());
             case InterposerEvent.RegistrationHeld held ->
                 admission.onHeld(held.announced(), held.connection(), held.ticket());
+            case InterposerEvent.SessionRemoved removed ->
+                locks.onRemoved(removed.session(), removed.requester().getHostAddress());
         }
     }
 

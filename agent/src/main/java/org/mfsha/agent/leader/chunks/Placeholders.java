@@ -6,6 +6,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -22,6 +23,9 @@ import org.mfsha.moosefs.wire.PlaceholderChunkserver;
  */
 final class Placeholders implements AutoCloseable {
     private static final Logger LOG = System.getLogger(Placeholders.class.getName());
+
+    /** The number of the placeholder that {@link #raiseNextVersions} registers. The policy needs far fewer. */
+    private static final int REPORTER = 255;
 
     private final InetSocketAddress chunkserverPort;
     private final Supplier<Optional<String>> authCode;
@@ -92,6 +96,17 @@ final class Placeholders implements AutoCloseable {
             removeDisconnected(
                     master, connected.size() == before ? sample.site().list() : master.chunkservers());
         }
+    }
+
+    /** Registers a further placeholder for a moment; see {@link PlaceholderChunkserver#reportDamaged}. */
+    synchronized void raiseNextVersions(MasterProbe master, MooseVersion version, Collection<Long> chunks)
+            throws IOException {
+        try (var reporter =
+                PlaceholderChunkserver.register(chunkserverPort, REPORTER, version, authCode.get(), timeout)) {
+            reporter.reportDamaged(chunks);
+            reporter.disconnect();
+        }
+        removeDisconnected(master, master.chunkservers());
     }
 
     /** Returns whether the latest {@link #update} has registered all required placeholders. */

@@ -4,117 +4,87 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.ClusterState;
-import org.mfsha.agent.cluster.StepDown;
+import java.util.stream.Collectors;
 import org.mfsha.agent.leader.tasks.LeaderTask;
-import org.mfsha.agent.master.standby.Standby;
-import org.mfsha.agent.network.requests.Requester;
-import org.mfsha.agent.network.requests.Requests;
-import org.mfsha.core.NodeId;
-import org.mfsha.core.replica.StepDownPolicy.Cause;
-import org.mfsha.linux.BootClock;
-import org.mfsha.moosefs.wire.MooseConstants;
-import org.mfsha.node.config.ClusterConfig;
+import org.mfsha.linux.net.GrantedLock;
+import org.mfsha.node.workers.Failures;
 
 /**
- * Switches over if a mount that has ended holds a chunk lock, which the running mfsmaster would keep for two minutes.
- * Any thread may call {@link #mountsEnded}.
- *
- * <p>Unlocking the chunk here would not stop a writer whose host was evicted by mistake, because a running mfsmaster
- * does not raise the chunk's version for the next write. A new one does (chunks.c, needverincrease; 3.0.117 and
- * 4.59.2), and its recovery releases the lock.
- *
- * <p>Only the standbys track the locks and their owners. The leader asks them, and hands over to one that knows of such
- * a lock.
+ * Releases the chunk locks of mounts that have ended, which mfsmaster would keep for two minutes. It releases those of
+ * the running mfsmaster itself, and leaves those of earlier ones to the recovery. Thread-safe.
  */
 public final class AbandonedChunkLocks implements LeaderTask {
     private static final Logger LOG = System.getLogger(AbandonedChunkLocks.class.getName());
 
-    /** A standby does not announce that it has received the removal of a session, or that it has become hot. */
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    /** A failed release is repeated after this time. It also bounds how long an idle task outlasts its leadership. */
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    /** The thread of an idle task ends within this time after the leadership. */
-    private static final Duration IDLE_WAIT = Duration.ofSeconds(1);
-
-    /** A lock that expires within this time is not worth a switchover. */
-    private static final Duration MIN_GAIN = Duration.ofSeconds(3);
-
-    /** See {@link StepDown#reportImpaired}. */
-    interface Switchover {
-        Optional<String> request(NodeId successor, String description);
+    /** Unlocks chunks in the running mfsmaster. */
+    public interface Unlocker {
+        /**
+         * Unlocks each chunk that is still held by its session, and makes its next write raise its version.
+         *
+         * @param holders the session by chunk
+         */
+        void unlock(Map<Long, Long> holders) throws IOException;
     }
 
-    private final long firstVersion;
-    private final Supplier<List<NodeId>> successors;
-    private final Requester requester;
-    private final Switchover switchover;
-    private final LongSupplier clock;
+    private final Supplier<List<GrantedLock>> granted;
+    private final Unlocker unlocker;
+    private final LongFunction<Optional<String>> hostOf;
+    private final LongConsumer recovery;
     private final Semaphore removals = new Semaphore(0);
+    private final ReentrantLock releasing = new ReentrantLock();
 
-    private long locksExpireAt;
-    private boolean hasLoggedRefusal;
-
-    AbandonedChunkLocks(
-            long firstVersion,
-            Supplier<List<NodeId>> successors,
-            Requester requester,
-            Switchover switchover,
-            LongSupplier clock) {
-        this.firstVersion = firstVersion;
-        this.successors = successors;
-        this.requester = requester;
-        this.switchover = switchover;
-        this.clock = clock;
-        this.locksExpireAt = clock.getAsLong();
-    }
+    /** The removed sessions that may still hold a lock. */
+    private final Set<Long> ended = ConcurrentHashMap.newKeySet();
 
     /**
      * Creates the task for one leadership.
      *
-     * @param firstVersion that of this mfsmaster's first entry. The recovery releases the locks of earlier ones
+     * @param hostOf see {@link MountMonitor#hostOf}
+     * @param recovery receives each session that has ended, possibly several times
      */
-    public static AbandonedChunkLocks of(
-            long firstVersion, ClusterState cluster, Requester requester, StepDown stepDown) {
-        return new AbandonedChunkLocks(
-                firstVersion,
-                () -> successorsIn(cluster),
-                requester,
-                (successor, description) -> stepDown.reportImpaired(
-                        Cause.NEEDS_RECOVERY, Optional.of(successor), Duration.ZERO, description),
-                BootClock::nanos);
+    public AbandonedChunkLocks(
+            Supplier<List<GrantedLock>> granted,
+            Unlocker unlocker,
+            LongFunction<Optional<String>> hostOf,
+            LongConsumer recovery) {
+        this.granted = granted;
+        this.unlocker = unlocker;
+        this.hostOf = hostOf;
+        this.recovery = recovery;
     }
 
-    private static List<NodeId> successorsIn(ClusterState cluster) {
-        ClusterConfig nodes = cluster.members().cluster();
-        return nodes.peers().stream()
-                .map(peer -> new NodeId(peer.name()))
-                .filter(peer -> cluster.peers()
-                        .of(peer)
-                        .filter(seen -> seen.isReachable() && seen.status().hot())
-                        .isPresent())
-                .filter(peer -> cluster.health()
-                        .disadvantagesOf(peer.name(), nodes.self().name())
-                        .isEmpty())
-                .toList();
+    /**
+     * Handles the removal of a session by any program. Only the mount's own host can know that the mount has ended, as
+     * mfsha-client does after a reboot. Does not block.
+     *
+     * @param requester the program's dotted IPv4 address
+     */
+    public void onRemoved(long session, String requester) {
+        if (hostOf.apply(session).filter(requester::equals).isPresent()) {
+            ended.add(session);
+            removals.release();
+        }
     }
 
-    /** Replies to {@link Requests#ABANDONED_LOCKS} for this node's hot standby. */
-    public static Requests.Count reply(Optional<Standby> hot, Requests.Version since) {
-        long untilSeconds = Instant.now().plus(MIN_GAIN).getEpochSecond();
-        return new Requests.Count(hot.map(standby -> standby.countAbandonedLocks(since.value(), untilSeconds))
-                .orElse(0L));
-    }
-
-    /** Reports that the sessions of mounts which have ended were removed. Does not block. */
-    void mountsEnded() {
-        removals.release();
+    /** Releases the locks of sessions that this leader has removed. The task repeats that if it fails. */
+    void mountsEnded(Collection<Long> sessions) throws InterruptedException {
+        ended.addAll(sessions);
+        releaseEnded();
     }
 
     @Override
@@ -124,39 +94,47 @@ public final class AbandonedChunkLocks implements LeaderTask {
 
     @Override
     public Optional<Duration> runRound() throws InterruptedException {
-        boolean isIdle = clock.getAsLong() - locksExpireAt >= 0;
-        if (removals.tryAcquire(isIdle ? IDLE_WAIT.toNanos() : 0, TimeUnit.NANOSECONDS)) {
-            locksExpireAt = clock.getAsLong() + MooseConstants.CHUNK_LOCK_TIMEOUT.toNanos();
-            hasLoggedRefusal = false;
-        } else if (isIdle) {
-            return Optional.of(Duration.ZERO);
+        var _ = removals.tryAcquire(RETRY_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+        var _ = removals.drainPermits();
+        if (!ended.isEmpty()) {
+            releaseEnded();
         }
-        for (NodeId successor : successors.get()) {
-            if (knowsAbandonedLock(successor) && switchOverTo(successor)) {
-                return Optional.of(IDLE_WAIT); // A further round follows if the switchover is aborted.
-            }
-        }
-        return Optional.of(POLL_INTERVAL);
+        return Optional.of(Duration.ZERO);
     }
 
-    private boolean knowsAbandonedLock(NodeId standby) {
+    private void releaseEnded() throws InterruptedException {
+        releasing.lockInterruptibly();
         try {
-            var since = new Requests.Version(firstVersion);
-            return requester.call(standby, Requests.ABANDONED_LOCKS, since).value() > 0;
-        } catch (IOException e) {
-            // Other checks report an agent that cannot be reached.
-            LOG.log(Level.DEBUG, "could not ask {0} for abandoned chunk locks: {1}", standby, e.getMessage());
-            return false;
+            Set<Long> sessions = Set.copyOf(ended);
+            Map<Long, Long> holders = locksOf(sessions);
+            if (!holders.isEmpty()) {
+                unlock(holders);
+            }
+            // Only now, because mfsmaster does not always wake a request that has waited for a lock.
+            sessions.forEach(recovery::accept);
+            Set<Long> remaining = Set.copyOf(locksOf(sessions).values());
+            sessions.stream().filter(session -> !remaining.contains(session)).forEach(ended::remove);
+        } finally {
+            releasing.unlock();
         }
     }
 
-    private boolean switchOverTo(NodeId successor) {
-        String effect = "a mount that has ended holds a chunk lock, so its file can be blocked for two minutes";
-        Optional<String> refusal = switchover.request(successor, effect);
-        if (refusal.isPresent() && !hasLoggedRefusal) {
-            LOG.log(Level.WARNING, "{0}; a switchover would end that, but {1}", effect, refusal.get());
-            hasLoggedRefusal = true;
+    private Map<Long, Long> locksOf(Set<Long> sessions) {
+        return granted.get().stream()
+                .filter(lock -> sessions.contains(lock.session()))
+                .collect(Collectors.toMap(GrantedLock::chunk, GrantedLock::session, (first, _) -> first));
+    }
+
+    private void unlock(Map<Long, Long> holders) {
+        try {
+            unlocker.unlock(holders);
+            LOG.log(Level.INFO, "unlocked {0} chunks of mounts that have ended", holders.size());
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not unlock {0} chunks of mounts that have ended, and will try again: {1}",
+                    holders.size(),
+                    Failures.message(e));
         }
-        return refusal.isEmpty();
     }
 }

@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.ClusterState;
@@ -90,7 +90,7 @@ public final class EvictionFence implements LeaderTask {
     private final Supplier<Peers> peers;
     private final Connections connections;
     private final Requester requester;
-    private final Consumer<long[]> fence;
+    private final ObjLongConsumer<long[]> fence;
     private final ReturnedMounts returned;
     private final Map<NodeId, Copy> copies = new ConcurrentHashMap<>();
 
@@ -110,7 +110,7 @@ public final class EvictionFence implements LeaderTask {
             Supplier<Peers> peers,
             Connections connections,
             Requester requester,
-            Consumer<long[]> fence,
+            ObjLongConsumer<long[]> fence,
             ReturnedMounts returned) {
         this.store = store;
         this.epoch = epoch;
@@ -211,9 +211,11 @@ public final class EvictionFence implements LeaderTask {
     private void add(List<Session> sessions) throws IOException, InterruptedException {
         EvictedSessions extended = store.get().plus(sessions, epoch);
         Set<Long> ids = sessions.stream().map(Session::id).collect(Collectors.toSet());
-        List<Evicted> added = extended.fenced().stream()
-                .filter(session -> ids.contains(session.id()))
-                .toList();
+        var added = new EvictedSessions(
+                extended.fenced().stream()
+                        .filter(session -> ids.contains(session.id()))
+                        .toList(),
+                extended.fencedUpTo());
         try {
             var _ = store.merge(extended);
         } catch (IOException e) {
@@ -230,24 +232,20 @@ public final class EvictionFence implements LeaderTask {
     }
 
     /** Returns whether a quorum has the entries. With an external election, all reachable voters suffice. */
-    private boolean isStored(List<Evicted> added) {
+    private boolean isStored(EvictedSessions added) {
         Peers now = peers.get();
         int stored = 1;
         boolean isMissing = false;
         for (NodeId voter : now.voters()) {
             Copy copy = copies.get(voter);
-            if (copy != null && contains(copy.sessions(), added)) {
+            if (copy != null && copy.sessions().includes(added)) {
                 stored++;
             } else if (now.reachable().containsKey(voter)) {
                 isMissing = true;
             }
         }
         boolean hasAllPossible = !isMissing && !now.needsQuorum();
-        return contains(store.get(), added) && (stored >= now.quorum() || hasAllPossible);
-    }
-
-    private static boolean contains(EvictedSessions list, List<Evicted> entries) {
-        return Set.copyOf(list.sessions()).containsAll(entries);
+        return store.get().includes(added) && (stored >= now.quorum() || hasAllPossible);
     }
 
     /** Exchanges the list with each reachable node that may have another one, and then enforces it. */
@@ -278,7 +276,9 @@ public final class EvictionFence implements LeaderTask {
         boolean mayStart = isCollected || BootClock.nanos() - startedAt >= COLLECTION_TIMEOUT.toNanos();
         EvictedSessions latest = store.get();
         if (enforced.map(last -> !last.equals(latest)).orElse(mayStart)) {
-            fence.accept(latest.fenced().stream().mapToLong(Evicted::id).toArray());
+            fence.accept(
+                    latest.fenced().stream().mapToLong(Evicted::id).toArray(),
+                    latest.fencedUpTo().orElse(0L));
             enforced = Optional.of(latest);
         }
     }

@@ -74,6 +74,11 @@ public final class MasterSessions {
         return monitor.isRefused(session.id());
     }
 
+    /** See {@link MountMonitor#hostOf}. */
+    public boolean hasKnownHost(Session session) {
+        return session.connected() || monitor.hostOf(session.id()).isPresent();
+    }
+
     /** Returns the connections of the mounts and chunkservers at these dotted IPv4 addresses. */
     public List<TcpConnections.Entry> connectionsOf(Set<String> addresses) throws IOException {
         Set<Integer> ports = Set.of(endpoint.ports().clients(), endpoint.ports().chunkservers());
@@ -94,7 +99,7 @@ public final class MasterSessions {
     }
 
     /**
-     * Removes the sessions of mounts that have ended, and ends the waits for their chunk locks. The evidence may be
+     * Removes the sessions of mounts that have ended, and releases their chunk locks. The evidence may be
      * wrong, so the {@link EvictionFence} refuses such a mount if it returns.
      *
      * @param evidence completes the sentence "The mount has ended, because ...", for the log
@@ -104,35 +109,39 @@ public final class MasterSessions {
      */
     public List<Session> remove(List<Session> sessions, String evidence, Consumer<String> progress)
             throws IOException, InterruptedException {
-        return sessions.isEmpty() ? List.of() : fence.remove(sessions, all -> removeFenced(all, evidence, progress));
+        List<Long> removed = new ArrayList<>();
+        try {
+            return sessions.isEmpty()
+                    ? List.of()
+                    : fence.remove(sessions, all -> removeFenced(all, evidence, progress, removed));
+        } finally {
+            chunkLocks.mountsEnded(removed);
+        }
     }
 
-    private List<Session> removeFenced(List<Session> sessions, String evidence, Consumer<String> progress)
-            throws IOException {
+    private List<Session> removeFenced(
+            List<Session> sessions, String evidence, Consumer<String> progress, List<Long> removed) throws IOException {
         List<Session> connected = new ArrayList<>();
         try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
             for (int start = 0; start < sessions.size(); start += MasterProbe.MAX_BATCH) {
-                int end = Math.min(sessions.size(), start + MasterProbe.MAX_BATCH);
-                List<Session> batch = sessions.subList(start, end);
+                List<Session> batch = sessions.subList(start, Math.min(sessions.size(), start + MasterProbe.MAX_BATCH));
                 Set<Long> refused =
                         master.removeSessions(batch.stream().map(Session::id).toList());
                 for (Session session : batch) {
                     if (refused.contains(session.id())) {
                         connected.add(session);
                     } else {
-                        onRemoved(session, evidence);
+                        removed.add(session.id());
+                        logRemoval(session, evidence);
                     }
                 }
-                progress.accept("removed " + (end - connected.size()) + " of " + sessions.size() + " sessions");
+                progress.accept("removed " + removed.size() + " of " + sessions.size() + " sessions");
             }
-        } finally {
-            chunkLocks.mountsEnded(); // Only now, because a switchover would interrupt the removal.
         }
         return connected;
     }
 
-    private void onRemoved(Session session, String evidence) {
-        recovery.mountEnded(session.id());
+    private static void logRemoval(Session session, String evidence) {
         LOG.log(
                 Level.INFO,
                 "removed session {0} of the mount {1}:{2} and released its locks, because {3}",

@@ -50,7 +50,8 @@ public final class MountMonitor implements LeaderTask {
 
     private final MasterEndpoint endpoint;
     private final Interposer interposer;
-    private final Map<Long, String> formerAddresses;
+    private final PreviousMounts previous;
+    private final Set<String> virtualIps;
     private final HostNames names;
     private final MountHealth health;
     private final AbsentPeers absentPeers;
@@ -73,10 +74,12 @@ public final class MountMonitor implements LeaderTask {
             Interposer interposer,
             FormerPeers former,
             PreviousMounts previous,
+            List<Inet4Address> virtualIps,
             HostNames names) {
         this.endpoint = endpoint;
         this.interposer = interposer;
-        this.formerAddresses = previous.hosts();
+        this.previous = previous;
+        this.virtualIps = virtualIps.stream().map(Inet4Address::getHostAddress).collect(Collectors.toSet());
         this.names = names;
         this.absentPeers = AbsentPeers.of(former, endpoint, names::of);
         this.absentLocks = new AbsentLocks(names::of);
@@ -120,11 +123,23 @@ public final class MountMonitor implements LeaderTask {
                                 ? session
                                 : new Session(
                                         session.id(),
-                                        formerAddresses.getOrDefault(session.id(), session.address()),
+                                        previous.hosts().getOrDefault(session.id(), session.address()),
                                         session.mountPoint(),
                                         false,
                                         session.exactMountPoint()))
                 .toList();
+    }
+
+    /**
+     * Returns the dotted IPv4 address from which a session has last connected. Empty if that is not certain, or if it
+     * is a virtual IP, which any earlier leader may have had.
+     */
+    public Optional<String> hostOf(long session) {
+        return interposer
+                .peerOf(session)
+                .map(peer -> peer.getAddress().getHostAddress())
+                .or(() -> previous.mayHaveMoved(session) ? Optional.empty() : Optional.of(previous.hostOf(session)))
+                .filter(address -> !virtualIps.contains(address));
     }
 
     private void examine(List<Session> sessions, MasterProbe master) throws IOException {

@@ -546,11 +546,6 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         takeoverEntries.useOwnerRecords(records);
     }
 
-    /** See {@link TakeoverEntries#countAbandonedLocks}. */
-    public synchronized long countAbandonedLocks(long sinceVersion, long untilSeconds) {
-        return takeoverEntries.countAbandonedLocks(sinceVersion, untilSeconds);
-    }
-
     /** Passes this node's reply records to the takeover, and lets them include those that mfsmaster makes later. */
     public synchronized void useReplyRecords(ReplyRecords records) {
         takeoverEntries.useReplyRecords(records.snapshot());

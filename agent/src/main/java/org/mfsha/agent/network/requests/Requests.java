@@ -41,10 +41,6 @@ public final class Requests {
     public static final RequestType<Version, Replay> AWAIT_REPLAY =
             new RequestType<>("await-replay", Version.class, Replay.class);
 
-    /** Makes a standby count the chunk locks of removed sessions that were granted from a version on. */
-    public static final RequestType<Version, Count> ABANDONED_LOCKS =
-            new RequestType<>("abandoned-locks", Version.class, Count.class);
-
     /** Fetches the append reservations of an epoch from its leader, during a switchover. */
     public static final RequestType<Epoch, AppendReservations> RESERVATIONS =
             new RequestType<>("reservations", Epoch.class, AppendReservations.class);
@@ -109,7 +105,6 @@ public final class Requests {
             FETCH_LOG,
             SUBSCRIBE,
             AWAIT_REPLAY,
-            ABANDONED_LOCKS,
             RESERVATIONS,
             ABSENT_MOUNTS,
             SUSPECT_COPIES,
@@ -135,9 +130,6 @@ public final class Requests {
 
     /** A version of the metadata, or of the charts. */
     public record Version(long value) {}
-
-    /** A number of objects. */
-    public record Count(long value) {}
 
     /** The number of an epoch. */
     public record Epoch(long value) {}

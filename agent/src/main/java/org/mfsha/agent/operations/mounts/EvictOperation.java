@@ -6,6 +6,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.leader.connections.MasterSessions;
@@ -44,7 +45,8 @@ final class EvictOperation implements MountOperations.Body<Evict, Eviction> {
             throws IOException, OperationException, InterruptedException {
         EvictionTarget target = EvictionTarget.of(request, members.cluster());
         List<String> found = new ArrayList<>(target.isWholeHost() ? signs.of(target, sessions) : List.of());
-        List<Session> selected = target.select(sessions.list());
+        List<Session> all = sessions.list();
+        List<Session> selected = target.select(all, sessions::hasKnownHost);
         found.addAll(target.signsIn(selected, sessions::isRefused));
         var progress = new SparseProgress(caller);
         List<Eviction.Mount> mounts = sessions.describe(
@@ -57,6 +59,14 @@ final class EvictOperation implements MountOperations.Body<Evict, Eviction> {
             String evidence = "`mfsha evict " + request.host() + "` was run on " + caller.origin();
             evict(target, selected, sessions, evidence, progress);
         }
+        List<Session> doubtful = found.isEmpty() ? target.doubtful(all, sessions::hasKnownHost) : List.of();
+        Optional<String> doubts =
+                doubtful.isEmpty() ? Optional.empty() : target.describeDoubts(sessions.describe(doubtful, progress));
+        if (evicts && doubts.isPresent()) {
+            throw new OperationException("the eviction of " + request.host() + " may be incomplete: its "
+                    + mounts.size() + " known mounts have been evicted, but " + doubts.get());
+        }
+        doubts.ifPresent(caller::progress);
         return new Eviction(request.host(), target.ipv4().stream().sorted().toList(), found, mounts, evicts);
     }
 
@@ -109,7 +119,7 @@ final class EvictOperation implements MountOperations.Body<Evict, Eviction> {
                 reset(entry.connection());
             }
         }
-        while (target.select(sessions.list()).stream().anyMatch(Session::connected)) {
+        while (target.select(sessions.list(), sessions::hasKnownHost).stream().anyMatch(Session::connected)) {
             if (BootClock.nanos() - deadline >= 0) {
                 throw new OperationException("refused, because a mount of " + target.name() + " is still connected");
             }

@@ -9,12 +9,15 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.wire.SessionList.Session;
 import org.mfsha.node.config.Addresses;
 import org.mfsha.node.config.ClusterConfig;
 import org.mfsha.node.config.Node;
 import org.mfsha.node.control.Api.Evict;
 import org.mfsha.node.control.OperationException;
+import org.mfsha.node.status.Eviction;
+import org.mfsha.node.status.PeerCounts;
 
 /**
  * Decides which sessions an eviction concerns. Immutable.
@@ -62,20 +65,48 @@ record EvictionTarget(String name, Optional<Node> node, List<InetAddress> addres
     /**
      * Returns the sessions to remove. A named one that no longer exists is ignored, so that a request can be repeated.
      *
+     * @param hasKnownHost tests whether a session's address identifies its host. Any other session may be named
      * @throws OperationException if a named session belongs to another host
      */
-    List<Session> select(List<Session> all) throws OperationException {
+    List<Session> select(List<Session> all, Predicate<Session> hasKnownHost) throws OperationException {
         Set<String> own = ipv4();
         List<Session> selected = all.stream()
                 .filter(session -> isWholeHost() ? own.contains(session.address()) : sessions.contains(session.id()))
                 .toList();
         for (Session session : selected) {
-            if (!own.contains(session.address())) {
+            if (!own.contains(session.address()) && hasKnownHost.test(session)) {
                 throw new OperationException("session " + session.id() + " is a mount of " + session.address()
                         + ", and not of " + name + ": `mfsha evict " + name + " --dry-run` lists its sessions");
             }
         }
         return selected;
+    }
+
+    /** Returns the absent sessions that {@link #select} omits, although they may belong to this host. */
+    List<Session> doubtful(List<Session> all, Predicate<Session> hasKnownHost) {
+        Set<String> own = ipv4();
+        return all.stream()
+                .filter(session -> isWholeHost() && !own.contains(session.address()) && !hasKnownHost.test(session))
+                .toList();
+    }
+
+    /** Describes those of the {@link #doubtful} mounts that may hold locks, and the remedy; empty if there is none. */
+    Optional<String> describeDoubts(List<Eviction.Mount> doubtful) {
+        List<Eviction.Mount> holders = doubtful.stream()
+                .filter(mount -> !mount.lockedFiles().isEmpty() || !mount.complete())
+                .toList();
+        if (holders.isEmpty()) {
+            return Optional.empty();
+        }
+        String names = PeerCounts.firstOf(
+                holders.stream()
+                        .map(mount -> "session " + mount.session() + " (" + mount.address() + ":"
+                                + Printable.of(mount.mountPoint()) + ")"),
+                holders.size());
+        return Optional.of("these absent mounts keep their locks, because their host is unknown: " + names
+                + ". They were connected from the virtual IP, or may have changed their address. `mfsha evict " + name
+                + " --session " + holders.getFirst().session()
+                + "` shows the locked files, and releases them if you confirm");
     }
 
     /**

@@ -2,89 +2,74 @@ package org.mfsha.agent.leader.connections;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
+import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.network.requests.InMemoryRequester;
-import org.mfsha.agent.network.requests.RequestHandlers;
-import org.mfsha.agent.network.requests.Requester;
-import org.mfsha.agent.network.requests.Requests;
-import org.mfsha.core.NodeId;
+import org.mfsha.linux.net.GrantedLock;
 
 final class AbandonedChunkLocksTest {
-    private static final NodeId M2 = new NodeId("m2");
-    private static final NodeId M3 = new NodeId("m3");
-    private static final long FIRST_VERSION = 500;
+    private static final GrantedLock FIRST = new GrantedLock(30, 7);
+    private static final GrantedLock SECOND = new GrantedLock(31, 8);
+    private static final GrantedLock WITHOUT_HOST = new GrantedLock(32, 9);
+    private static final Map<Long, String> HOSTS = Map.of(7L, "10.0.0.7", 8L, "10.0.0.8");
 
-    private final Set<NodeId> knowing = new HashSet<>();
-    private final Set<NodeId> refused = new HashSet<>();
-    private final List<NodeId> switchovers = new ArrayList<>();
-    private long now;
+    private final List<GrantedLock> locks = new ArrayList<>(List.of(FIRST, SECOND, WITHOUT_HOST));
+    private final List<String> steps = new ArrayList<>();
+    private int failures;
 
     private final AbandonedChunkLocks task = new AbandonedChunkLocks(
-            FIRST_VERSION,
-            () -> List.of(M2, M3),
-            (node, name, body) -> standby(node).transmit(node, name, body),
-            this::switchOver,
-            () -> now);
+            () -> locks,
+            this::unlock,
+            session -> Optional.ofNullable(HOSTS.get(session)),
+            session -> steps.add("ended " + session));
 
-    private Requester standby(NodeId node) {
-        return new InMemoryRequester(new RequestHandlers()
-                .add(
-                        Requests.ABANDONED_LOCKS,
-                        since -> new Requests.Count(since.value() == FIRST_VERSION && knowing.contains(node) ? 1 : 0)));
-    }
-
-    private Optional<String> switchOver(NodeId successor, String description) {
-        if (refused.contains(successor)) {
-            return Optional.of("refused: " + description);
+    private void unlock(Map<Long, Long> holders) throws IOException {
+        if (failures-- > 0) {
+            throw new IOException("no reply");
         }
-        switchovers.add(successor);
-        return Optional.empty();
+        steps.add("unlock " + holders);
+        holders.forEach((chunk, session) -> locks.remove(new GrantedLock(chunk, session)));
     }
 
-    private void runAfter(Duration time) throws InterruptedException {
-        now += time.toNanos();
+    @Test
+    void unlocksOnlyTheChunksOfTheEndedMountBeforeTheRecoveryForwardsItsWaiters() throws InterruptedException {
+        task.mountsEnded(List.of(7L));
+
+        assertThat(steps).containsExactly("unlock {30=7}", "ended 7");
+    }
+
+    @Test
+    void mountWithoutLocksOnlyReachesTheRecovery() throws InterruptedException {
+        task.mountsEnded(List.of(5L));
+
+        assertThat(steps).containsExactly("ended 5");
+    }
+
+    @Test
+    void removalByAnotherProgramCountsOnlyIfItRunsOnTheHostOfTheMount() throws InterruptedException {
+        task.onRemoved(7, "10.0.0.8");
+        task.onRemoved(9, "10.0.0.8");
+        task.onRemoved(8, "10.0.0.8");
+
         assertThat(task.runRound()).isPresent();
+
+        assertThat(steps).containsExactly("unlock {31=8}", "ended 8");
     }
 
     @Test
-    void switchesOverOnlyAfterAMountHasEndedAndOnlyToAStandbyThatKnowsItsLock() throws InterruptedException {
-        knowing.add(M3);
-        runAfter(Duration.ZERO);
-        assertThat(switchovers).isEmpty();
+    void failedReleaseIsRepeatedUntilItHasSucceeded() throws InterruptedException {
+        failures = 1;
+        task.mountsEnded(List.of(7L));
+        assertThat(locks).contains(FIRST);
 
-        task.mountsEnded();
-        runAfter(Duration.ZERO);
+        assertThat(task.runRound()).isPresent();
 
-        assertThat(switchovers).containsExactly(M3);
-    }
-
-    @Test
-    void keepsAskingUntilTheLocksHaveExpired() throws InterruptedException {
-        task.mountsEnded();
-        runAfter(Duration.ZERO);
-        assertThat(switchovers).isEmpty();
-        knowing.add(M2);
-
-        runAfter(Duration.ofSeconds(119));
-        runAfter(Duration.ofSeconds(1));
-
-        assertThat(switchovers).containsExactly(M2);
-    }
-
-    @Test
-    void triesTheNextStandbyIfASwitchoverIsRefused() throws InterruptedException {
-        knowing.addAll(List.of(M2, M3));
-        refused.add(M2);
-
-        task.mountsEnded();
-        runAfter(Duration.ZERO);
-
-        assertThat(switchovers).containsExactly(M3);
+        assertThat(locks).containsExactly(SECOND, WITHOUT_HOST);
+        steps.clear();
+        task.mountsEnded(List.of());
+        assertThat(steps).isEmpty();
     }
 }

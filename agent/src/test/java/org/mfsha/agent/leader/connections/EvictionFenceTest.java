@@ -83,7 +83,11 @@ final class EvictionFenceTest {
                 () -> new EvictionFence.Peers(reachable, voters, 2, needsQuorum),
                 ids -> ids.stream().filter(connected::contains).collect(Collectors.toSet()),
                 this::transmit,
-                ids -> fenced.put(node, LongStream.of(ids).boxed().toList()),
+                (ids, upTo) -> fenced.put(
+                        node,
+                        LongStream.concat(LongStream.of(ids), LongStream.rangeClosed(1, upTo))
+                                .boxed()
+                                .toList()),
                 new ReturnedMounts(_ -> 0, address -> address));
     }
 
@@ -204,6 +208,16 @@ final class EvictionFenceTest {
         assertThat(leader.runRound()).isPresent();
 
         assertThat(storeOf("m2").get().sessions()).extracting(Evicted::id).containsExactly(7L);
+    }
+
+    @Test
+    void nextLeaderFencesMoreSessionsThanTheListHolds() throws Exception {
+        long[] many = LongStream.rangeClosed(1, 10_000).toArray();
+        assertThat(evict(lead("m1", "w1"), many)).isEmpty();
+
+        assertThat(lead("m2", "w1").runRound()).isPresent();
+
+        assertThat(fenced.values().stream().map(ids -> Set.copyOf(ids).size())).containsExactly(10_000, 10_000);
     }
 
     @Test

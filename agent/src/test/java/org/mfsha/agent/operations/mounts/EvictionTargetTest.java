@@ -13,6 +13,7 @@ import org.mfsha.node.config.ElectionMode;
 import org.mfsha.node.config.Node;
 import org.mfsha.node.control.Api.Evict;
 import org.mfsha.node.control.OperationException;
+import org.mfsha.node.status.Eviction;
 
 final class EvictionTargetTest {
     private static final Node M1 = new Node("m1", Addresses.parse("10.0.0.1+192.168.0.1+fd00::1"), NodeKind.CANDIDATE);
@@ -29,8 +30,9 @@ final class EvictionTargetTest {
 
     @Test
     void nameOrAnyAddressOfANodeSelectsTheSessionsAtAllItsAddresses() throws OperationException {
-        assertThat(target("m1", List.of()).select(ALL)).containsExactly(ABSENT, CONNECTED);
-        assertThat(target("m1.example", List.of("192.168.0.1")).select(ALL)).containsExactly(ABSENT, CONNECTED);
+        assertThat(target("m1", List.of()).select(ALL, _ -> true)).containsExactly(ABSENT, CONNECTED);
+        assertThat(target("m1.example", List.of("192.168.0.1")).select(ALL, _ -> true))
+                .containsExactly(ABSENT, CONNECTED);
     }
 
     @Test
@@ -38,7 +40,7 @@ final class EvictionTargetTest {
         EvictionTarget target = target("web1", List.of("10.0.0.9"));
 
         assertThat(target.node()).isEmpty();
-        assertThat(target.select(ALL)).containsExactly(FOREIGN);
+        assertThat(target.select(ALL, _ -> true)).containsExactly(FOREIGN);
     }
 
     @Test
@@ -49,12 +51,36 @@ final class EvictionTargetTest {
 
     @Test
     void namedSessionOfAnotherHostIsRefused() {
-        assertThatThrownBy(() -> target("m1", List.of(), 1L, 3L).select(ALL)).hasMessageContaining("10.0.0.9");
+        assertThatThrownBy(() -> target("m1", List.of(), 1L, 3L).select(ALL, _ -> true))
+                .hasMessageContaining("10.0.0.9");
+    }
+
+    @Test
+    void sessionWithoutAKnownHostIsDoubtfulAndIsSelectedOnlyIfItIsNamed() throws OperationException {
+        assertThat(target("m1", List.of()).select(ALL, _ -> false)).doesNotContain(FOREIGN);
+        assertThat(target("m1", List.of()).doubtful(ALL, _ -> false)).containsExactly(FOREIGN);
+        assertThat(target("m1", List.of()).doubtful(ALL, _ -> true)).isEmpty();
+        assertThat(target("m1", List.of(), 3L).select(ALL, _ -> false)).containsExactly(FOREIGN);
+        assertThat(target("m1", List.of(), 1L).doubtful(ALL, _ -> false)).isEmpty();
+    }
+
+    @Test
+    void doubtfulMountIsReportedOnlyIfItMayHoldLocks() throws OperationException {
+        var idle = new Eviction.Mount(3, "10.0.0.100", "/mnt/a", List.of(), true);
+        var locking = new Eviction.Mount(4, "10.0.0.100", "/mnt/\033b", List.of("/disk"), true);
+        var unexamined = new Eviction.Mount(5, "10.0.0.9", "/mnt/c", List.of(), false);
+
+        assertThat(target("m1", List.of()).describeDoubts(List.of(idle))).isEmpty();
+        assertThat(target("m1", List.of())
+                        .describeDoubts(List.of(idle, locking, unexamined))
+                        .orElseThrow())
+                .contains("session 4 (10.0.0.100:/mnt/?b)", "session 5", "`mfsha evict m1 --session 4`")
+                .doesNotContain("session 3");
     }
 
     @Test
     void namedSessionThatNoLongerExistsSelectsNothing() throws OperationException {
-        assertThat(target("m1", List.of(), 99L).select(ALL)).isEmpty();
+        assertThat(target("m1", List.of(), 99L).select(ALL, _ -> true)).isEmpty();
     }
 
     @Test

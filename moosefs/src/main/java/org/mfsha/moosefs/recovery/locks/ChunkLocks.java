@@ -112,6 +112,7 @@ public final class ChunkLocks implements LockView {
     /** Rules a session out as the owner of any lock. */
     public void unmounted(long session) {
         inheritedLocks.unmounted(session);
+        grantedLocks.mountEnded(session);
     }
 
     /** Returns how a request must wait for the lock of its chunk, or a snapshot for locks that are taken over. */

@@ -2,6 +2,7 @@ package org.mfsha.moosefs.recovery.locks;
 
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -39,6 +40,8 @@ final class GrantedLocks {
      * too. Each set therefore has either only reads, or one other request.
      */
     private final Map<Slot, Set<Request>> inFlight = new HashMap<>();
+
+    private final Set<Long> ended = new HashSet<>();
 
     /** Returns whether the master would process this request without queueing it. */
     boolean admits(Request request, Slot slot) {
@@ -111,9 +114,15 @@ final class GrantedLocks {
         return slot;
     }
 
+    /** Makes the next {@link #expire} forget the locks of a mount that has ended. The leader releases them itself. */
+    void mountEnded(long session) {
+        ended.add(session);
+    }
+
     void expire(long now) {
-        if (locks.values().removeIf(lock -> now - lock.expiresAt >= 0)) {
+        if (locks.values().removeIf(lock -> now - lock.expiresAt >= 0 || ended.contains(lock.owner.session))) {
             slots.values().removeIf(slot -> !locks.containsKey(slot));
         }
+        ended.clear();
     }
 }

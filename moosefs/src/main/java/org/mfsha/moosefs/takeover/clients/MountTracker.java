@@ -5,8 +5,10 @@ import static org.mfsha.moosefs.files.ChangelogOperation.SESSION;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
@@ -34,7 +36,12 @@ public final class MountTracker implements Tracker {
     private static final int MAX_PATH_LENGTH = 80;
     private static final long UNKNOWN = 0;
 
+    /** SESFLAG_DYNAMICIP (MFSCommunication.h, 3.0.117 to 4.59.2). */
+    private static final int DYNAMIC_IP = 2;
+
     private final SortedMap<Long, String> mounts = new TreeMap<>();
+    private final Map<Long, String> addresses = new HashMap<>();
+    private final Set<Long> movable = new HashSet<>();
     private boolean listsAll = true;
     private long nextId = UNKNOWN;
 
@@ -46,7 +53,10 @@ public final class MountTracker implements Tracker {
                 tracker.nextId = record.value("next session");
             } else {
                 tracker.put(
-                        record.value("session"), record.value("peer"), EscapedName.forDisplay(record.content("info")));
+                        record.value("session"),
+                        record.value("flags"),
+                        record.value("peer"),
+                        EscapedName.forDisplay(record.content("info")));
             }
             return true;
         })) {
@@ -60,28 +70,37 @@ public final class MountTracker implements Tracker {
         switch (entry.operation().onSessions()) {
             case ADD -> {
                 nextId = entry.numericResult() + 1;
-                put(entry.numericResult(), entry);
+                put(entry.numericResult(), entry, 2);
             }
             case SKIP_ID -> nextId = entry.numericResult() + 1;
-            case CHANGE -> put(entry.number(0), entry);
-            case DELETE -> mounts.remove(entry.number(0));
+            case CHANGE -> put(entry.number(0), entry, 3);
+            case DELETE -> {
+                mounts.remove(entry.number(0));
+                addresses.remove(entry.number(0));
+                movable.remove(entry.number(0));
+            }
             case NONE, CONNECT, DISCONNECT -> {}
         }
     }
 
     /** The last arguments are the address and the mount point. A later MooseFS may differ. */
-    private void put(long session, ParsedEntry entry) throws MetadataException {
+    private void put(long session, ParsedEntry entry, int flagsArgument) throws MetadataException {
         List<String> arguments = entry.arguments();
         int address = arguments.size() - 2;
         if (address >= 0 && arguments.get(address).matches("[0-9]{1,10}")) {
-            put(session, entry.number(address), EscapedName.forDisplay(arguments.getLast()));
+            long flags = flagsArgument < address ? entry.number(flagsArgument) : 0;
+            put(session, flags, entry.number(address), EscapedName.forDisplay(arguments.getLast()));
         } else {
             invalidate();
         }
     }
 
-    private void put(long session, long ip, String path) {
+    private void put(long session, long flags, long ip, String path) {
         String address = (ip >>> 24) + "." + ((ip >>> 16) & 0xff) + "." + ((ip >>> 8) & 0xff) + "." + (ip & 0xff);
+        if (addresses.size() < SessionTracker.MAX_SESSIONS || addresses.containsKey(session)) {
+            addresses.put(session, address);
+            var _ = (flags & DYNAMIC_IP) != 0 ? movable.add(session) : movable.remove(session);
+        }
         mounts.put(session, address + " " + path.substring(0, Math.min(path.length(), MAX_PATH_LENGTH)));
         if (mounts.size() > MAX_LISTED) {
             mounts.pollLastEntry();
@@ -110,11 +129,17 @@ public final class MountTracker implements Tracker {
         return lines;
     }
 
-    /** Returns the address of each listed session. */
+    /** Returns the last logged address of each session, up to {@link SessionTracker#MAX_SESSIONS}. */
     public Map<Long, String> hosts() {
-        Map<Long, String> hosts = new HashMap<>();
-        mounts.forEach((session, line) -> hosts.put(session, line.substring(0, line.indexOf(' '))));
-        return hosts;
+        return new HashMap<>(addresses);
+    }
+
+    /**
+     * Returns those of the {@link #hosts} that have the export option {@code dynamicip}. They can reconnect from
+     * another address without an entry (sessions.c, sessions_attach_session; 3.0.117 and 4.59.2).
+     */
+    public Set<Long> movable() {
+        return Set.copyOf(movable);
     }
 
     /** Returns the entries that reserve session ids, or an empty list if the next id is unknown. */

@@ -41,6 +41,21 @@ final class ContendedChunksTest {
     }
 
     @Test
+    void forwardsAWaiterWhenTheHolderHasEndedButNotWhenAnotherMountHas() {
+        first.assertForwarded(write(1, FILE));
+        first.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+        second.assertDelayed(write(1, FILE));
+        scenario.policy.mountEnded(3, scenario.now);
+        scenario.advance(10);
+        second.assertMasterReceived();
+
+        scenario.policy.mountEnded(1, scenario.now);
+        scenario.advance(10);
+
+        second.assertMasterReceived(write(1, FILE));
+    }
+
+    @Test
     void allowsConcurrentReadsButDelaysWriteUntilTheyComplete() {
         first.assertForwarded(read(1, FILE));
         second.assertForwarded(read(1, FILE));
