@@ -133,15 +133,6 @@ record Observation(
                 && !leaderHistory.takeovers().isEmpty();
     }
 
-    /** Returns how many switchovers have released the chunk locks of a standby's host: at most one for each fault. */
-    long releasingSwitchovers() {
-        return Math.min(
-                faults.stream().filter(OutageBounds::mayAbandonChunkLock).count(),
-                leaderHistory.takeovers().stream()
-                        .filter(takeover -> takeover.reason().equals("switchover"))
-                        .count());
-    }
-
     /** Returns the combined statistics of all loads. */
     LoadStats combinedStats() {
         return metadata.merge(data).merge(locks);
@@ -172,11 +163,7 @@ record Observation(
                 .with("faults", faults.size())
                 .with("takeovers", takeovers)
                 // Unnecessary takeovers do little harm, but should not occur.
-                .with(
-                        "uncalled_takeovers",
-                        faults.stream().anyMatch(OutageBounds::mayCauseTakeover)
-                                ? 0
-                                : takeovers - releasingSwitchovers())
+                .with("uncalled_takeovers", faults.stream().anyMatch(OutageBounds::mayCauseTakeover) ? 0 : takeovers)
                 .with("recovery_ms", (steadyStateNanos - revertedNanos) / 1_000_000);
     }
 }

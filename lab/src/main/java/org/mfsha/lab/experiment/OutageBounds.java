@@ -241,16 +241,6 @@ final class OutageBounds {
         return mayCauseTakeover(fault) || fault.kind().outage == Outage.PAUSE;
     }
 
-    /**
-     * Returns whether the fault may end a mount that holds a chunk lock of the running mfsmaster. The leader switches
-     * over once to release such a lock, when the host has rebooted.
-     */
-    static boolean mayAbandonChunkLock(InjectedFault fault) {
-        return fault.replication() != Replication.PLAIN
-                && fault.kind().role == Role.STANDBY
-                && fault.kind().killsHost(Role.STANDBY);
-    }
-
     /** Returns whether the fault lasts long enough for a mount to close its silent connection. */
     static boolean mayOutlastConnection(InjectedFault fault) {
         // TCP doubles its retransmission interval.

@@ -41,9 +41,8 @@ final class OutageChecker {
         this.faults = observation.faults();
         this.verdict = verdict;
         boolean hadTakeover = observation.hadExpectedTakeover();
-        long releaseMillis = observation.releasingSwitchovers() * OutageBounds.SWITCHOVER_MILLIS;
-        this.metadataMillis = OutageBounds.metadataMillis(faults, hadTakeover, replayMillis) + releaseMillis;
-        this.dataMillis = OutageBounds.dataMillis(faults, hadTakeover, replayMillis) + releaseMillis;
+        this.metadataMillis = OutageBounds.metadataMillis(faults, hadTakeover, replayMillis);
+        this.dataMillis = OutageBounds.dataMillis(faults, hadTakeover, replayMillis);
     }
 
     /**

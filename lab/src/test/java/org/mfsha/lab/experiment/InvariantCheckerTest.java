@@ -530,18 +530,11 @@ class InvariantCheckerTest {
     }
 
     @Test
-    void extendsBoundsByOneSwitchoverOnlyIfThatCanHaveReleasedTheLocksOfAStandbysHost() {
+    void switchoverAfterTheLossOfAStandbyExcusesNoWait() {
         scenario.worstNanos = 5 * SECOND;
-        assertThat(violations(FaultKind.STANDBY_LOST)).contains(Rule.OUTAGE_IS_BOUNDED);
+        scenario.takeovers = List.of(new TakeoverInfo(
+                2, "m2", Optional.of("m1"), "switchover", 1, 2, Map.of(), List.of(), true, true, List.of()));
 
-        var switchover = new TakeoverInfo(
-                2, "m2", Optional.of("m1"), "switchover", 1, 2, Map.of(), List.of(), true, true, List.of());
-        scenario.takeovers = List.of(switchover);
-        assertThat(violations(FaultKind.STANDBY_LOST)).doesNotContain(Rule.OUTAGE_IS_BOUNDED);
-        assertThat(violations(FaultKind.WITNESS_LOST)).contains(Rule.OUTAGE_IS_BOUNDED);
-
-        scenario.takeovers = List.of(switchover, switchover);
-        scenario.worstNanos = 6 * SECOND;
         assertThat(violations(FaultKind.STANDBY_LOST)).contains(Rule.OUTAGE_IS_BOUNDED);
     }
 
