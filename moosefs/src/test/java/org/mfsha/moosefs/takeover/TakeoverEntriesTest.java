@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -209,8 +210,17 @@ class TakeoverEntriesTest {
 
         assertThat(plan.entries()).extracting(ChangelogEntry::text).containsExactly("1000|UNLOCK(78)");
         assertThat(plan.inherited().writes())
-                .containsExactly(
-                        new OpenWrite(77, 5, 3, false, false, 0, Duration.ofSeconds(71), Duration.ofSeconds(105), 985));
+                .containsExactly(new OpenWrite(
+                        77,
+                        5,
+                        3,
+                        false,
+                        false,
+                        0,
+                        Duration.ofSeconds(71),
+                        Duration.ofSeconds(105),
+                        985,
+                        Optional.empty()));
     }
 
     /** A lock that a snapshot shares would otherwise wait for the absent mount for 81 s. */
@@ -308,8 +318,17 @@ class TakeoverEntriesTest {
         assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE)
                         .inherited()
                         .writes())
-                .containsExactly(
-                        new OpenWrite(77, 5, 3, true, false, 0, Duration.ofSeconds(80), Duration.ofSeconds(115), 995));
+                .containsExactly(new OpenWrite(
+                        77,
+                        5,
+                        3,
+                        true,
+                        false,
+                        0,
+                        Duration.ofSeconds(80),
+                        Duration.ofSeconds(115),
+                        995,
+                        Optional.empty()));
     }
 
     @Test

@@ -68,30 +68,6 @@ public final class InheritedState {
             Duration lockTimeout,
             long grantedSeconds,
             Optional<Set<Long>> owners) {
-        /** Creates a write that any session may have started. */
-        public OpenWrite(
-                long chunkId,
-                long inode,
-                long index,
-                boolean shared,
-                boolean empty,
-                long previousLength,
-                Duration writerTimeout,
-                Duration lockTimeout,
-                long grantedSeconds) {
-            this(
-                    chunkId,
-                    inode,
-                    index,
-                    shared,
-                    empty,
-                    previousLength,
-                    writerTimeout,
-                    lockTimeout,
-                    grantedSeconds,
-                    Optional.empty());
-        }
-
         private boolean mayBeOwnedBy(long session) {
             return owners.isEmpty() || owners.get().contains(session);
         }

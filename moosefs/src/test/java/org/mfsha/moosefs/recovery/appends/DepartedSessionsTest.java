@@ -15,6 +15,7 @@ import static org.mfsha.moosefs.recovery.RecoveryFixtures.WRITE;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -96,7 +97,8 @@ final class DepartedSessionsTest {
                 0,
                 Duration.ofSeconds(81).minus(age),
                 Duration.ofMinutes(2).minus(age),
-                0));
+                0,
+                Optional.empty()));
         Mount appender = scenario.reconnect(2);
         appender.clientSends(write(1, FILE));
         scenario.advance(1_000);

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -53,8 +54,8 @@ final class UncreatedChunkTest {
     /** Starts with the locks expired, as the proxy's own unlocking has its own tests. */
     private void inherit(int chunks, boolean empty, boolean changelogComplete, Set<Long> openers) {
         List<OpenWrite> writes = LongStream.range(0, chunks)
-                .mapToObj(index ->
-                        new OpenWrite(CHUNK + index, FILE, index, false, empty, 0, Duration.ZERO, Duration.ZERO, 0))
+                .mapToObj(index -> new OpenWrite(
+                        CHUNK + index, FILE, index, false, empty, 0, Duration.ZERO, Duration.ZERO, 0, Optional.empty()))
                 .toList();
         var recent = List.of(new RecentWrite(CHUNK, FILE, 0));
         scenario = new Scenario(

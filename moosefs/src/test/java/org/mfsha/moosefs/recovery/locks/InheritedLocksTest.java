@@ -306,7 +306,8 @@ final class InheritedLocksTest {
     @ParameterizedTest
     @ValueSource(ints = {50, 100})
     void keepsAwaitingTheOwnerAfterARepeatedEndOfAnEarlierWrite(int length) {
-        var lock = new OpenWrite(CHUNK, FILE, 0, false, false, 100, Duration.ofSeconds(81), Duration.ofMinutes(2), 0);
+        var lock = new OpenWrite(
+                CHUNK, FILE, 0, false, false, 100, Duration.ofSeconds(81), Duration.ofMinutes(2), 0, Optional.empty());
         var contended = new Scenario(OPEN_IN_BOTH_SESSIONS, lock);
         Mount previous = contended.reconnect(1);
         Mount owner = contended.reconnect(2);

@@ -7,6 +7,7 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -42,7 +43,7 @@ final class LockMemoryTest {
         Duration timeout = Duration.ofMinutes(1);
         List<Long> ids = LongStream.rangeClosed(1, count).boxed().toList();
         List<OpenWrite> writes = ids.stream()
-                .map(chunk -> new OpenWrite(chunk, 0, 0, true, false, 0, timeout, timeout, 0))
+                .map(chunk -> new OpenWrite(chunk, 0, 0, true, false, 0, timeout, timeout, 0, Optional.empty()))
                 .toList();
         var inherited = new InheritedState(
                 writes, List.of(), Set.copyOf(ids), (_, _) -> true, UnansweredChanges.NONE, Map.of());
