@@ -53,7 +53,7 @@ final class AgentTasks {
 
         // The election.
         table.service("requests", agent.requests::start, agent.requests::close);
-        table.service("in-sync-writer", agent::startInSyncWriter, agent.inSyncWriter::flush);
+        table.service("in-sync-writer", agent::startInSyncWriter, agent.inSyncWriter::stop);
         table.service("core", agent.core::start, agent.core::stop);
         table.atStart("join-election", agent::joinElection);
 

@@ -33,6 +33,8 @@ final class InSyncWriter {
     /** The set of the last write that has ended, even if it has failed. Guarded by this. */
     private InSyncSet attempted;
 
+    private volatile boolean stopped;
+
     InSyncWriter(Path dataPath, DiskMonitor disk) {
         this.file = new InSyncFile(dataPath.resolve("in-sync"));
         this.disk = disk;
@@ -77,6 +79,9 @@ final class InSyncWriter {
             boolean _ =
                     changed.tryAcquire(disk.problem().isPresent() ? 1 : disk.secondsUntilNextTest(), TimeUnit.SECONDS);
             changed.drainPermits();
+            if (stopped) {
+                return;
+            }
             InSyncSet next = latest;
             disk.measure(() -> {
                 file.save(next);
@@ -92,10 +97,19 @@ final class InSyncWriter {
     }
 
     /**
-     * Waits for a limited time until the latest set is written. An older set may lack a standby, which could then not
-     * take over after a restart of the cluster.
+     * Waits for a limited time until the latest set is written, and then ends the thread, because the next agent may
+     * write the file. An older set may lack a standby, which could then not take over after a restart of the cluster.
      */
-    synchronized void flush() throws InterruptedException {
+    void stop() throws InterruptedException {
+        try {
+            flush();
+        } finally {
+            stopped = true;
+            changed.release();
+        }
+    }
+
+    private synchronized void flush() throws InterruptedException {
         long deadline = System.nanoTime() + FLUSH_TIMEOUT.toNanos();
         while (!attempted.equals(latest)) {
             long remaining = deadline - System.nanoTime();
