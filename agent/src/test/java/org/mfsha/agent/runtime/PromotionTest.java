@@ -175,15 +175,14 @@ final class PromotionTest {
     void failsWithoutServingIfInterposerIsInactive() throws Exception {
         start();
         node.loadsInterposer = false;
+        node.selfTestPasses = false; // After a passed test, the agent would replace the standby at any moment.
         node.restartStandby();
+        node.calls.clear();
 
         startServing();
 
-        assertThat(node.nextEvent())
-                .isInstanceOfSatisfying(
-                        Event.MasterFailed.class,
-                        failed -> assertThat(failed.reason()).contains("mfsmaster has not loaded"));
-        assertThat(node.calls.all()).doesNotContain("guard serve " + lease);
+        assertFailed("mfsmaster has not loaded");
+        assertThat(node.calls.all()).isEmpty();
     }
 
     @Test
