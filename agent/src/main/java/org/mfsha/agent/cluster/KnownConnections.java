@@ -18,6 +18,9 @@ import org.mfsha.linux.BootClock;
  * after a takeover. Thread-safe.
  */
 public final class KnownConnections {
+    /** The longest time between two reports of a leader whose mfsmaster has connections. */
+    public static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
+
     @GuardedBy("this")
     private final Map<Integer, List<ClientConnection>> parts = new HashMap<>();
 
@@ -36,6 +39,9 @@ public final class KnownConnections {
     @GuardedBy("this")
     private OptionalLong lastServedNanos = OptionalLong.empty();
 
+    @GuardedBy("this")
+    private OptionalLong failedByNanos = OptionalLong.empty();
+
     /**
      * Adds one part of a list received from the leader. Ignores it if a part of a later list, from the same or a later
      * leader, has already arrived.
@@ -44,6 +50,7 @@ public final class KnownConnections {
         if (!advanceTo(message.epoch(), message.serial())) {
             return;
         }
+        recordUnresponsive(message.unresponsive().orElse(Duration.ZERO));
         boolean isNew = parts.put(message.part(), message.connections()) == null;
         if (parts.size() == message.parts()) {
             update(isNew ? parts.values().stream().flatMap(List::stream).toList() : current, message.stall());
@@ -101,6 +108,20 @@ public final class KnownConnections {
                 .findAny();
     }
 
+    /** Records a leader's report of the time since its mfsmaster's last reply, which is zero while that replies. */
+    public synchronized void recordUnresponsive(Duration time) {
+        failedByNanos =
+                OptionalLong.of(BootClock.nanos() + (time.isZero() ? REPORT_INTERVAL : time.negated()).toNanos());
+    }
+
+    /**
+     * Estimates since when a failed mfsmaster has served no client, on the {@link BootClock}: since the start of its
+     * hang, or else since the first report that its leader has not sent. Empty if no leader has reported.
+     */
+    public synchronized OptionalLong failedByNanos() {
+        return failedByNanos;
+    }
+
     /** Returns the start of the {@link #outage} on the {@link BootClock}. */
     synchronized OptionalLong lastServedNanos() {
         return lastServedNanos;
@@ -120,16 +141,17 @@ public final class KnownConnections {
      *     node before a restart
      * @param count the sequence number of the list within the epoch; it starts at 1, and increases with each change
      * @param stall see {@link Connections#stall}
+     * @param unresponsive see {@link Connections#unresponsive}
      */
     public static List<Connections> toMessages(
-            long epoch, long count, List<ClientConnection> connections, Duration stall) {
-
+            long epoch, long count, List<ClientConnection> connections, Duration stall, Duration unresponsive) {
         int parts = Math.max(1, Math.ceilDiv(connections.size(), Connections.MAX_CONNECTIONS));
         List<Connections> messages = new ArrayList<>();
         for (int part = 0; part < parts; part++) {
             int from = part * Connections.MAX_CONNECTIONS;
             int to = Math.min(connections.size(), from + Connections.MAX_CONNECTIONS);
-            messages.add(new Connections(epoch, count, part, parts, connections.subList(from, to), stall));
+            messages.add(new Connections(
+                    epoch, count, part, parts, connections.subList(from, to), stall, Optional.of(unresponsive)));
         }
         return messages;
     }

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.mfsha.linux.BootClock;
 import org.mfsha.node.status.TakeoverRecord.Phase;
@@ -11,6 +12,7 @@ import org.mfsha.node.status.TakeoverRecord.Phase;
 /** Measures the durations of the consecutive, named phases of a takeover. Not thread-safe. */
 public final class PhaseTimer {
     private final List<Phase> phases = new ArrayList<>();
+    private final long startNanos;
     private long lastEndNanos;
     private Optional<Phase> detection = Optional.empty();
     private volatile long progressAtNanos = BootClock.nanos();
@@ -22,6 +24,7 @@ public final class PhaseTimer {
 
     /** Starts the first phase at the given {@code CLOCK_BOOTTIME} time, in nanoseconds. */
     public PhaseTimer(long startNanos) {
+        this.startNanos = startNanos;
         this.lastEndNanos = startNanos;
     }
 
@@ -55,6 +58,17 @@ public final class PhaseTimer {
     /** Records the time from the previous leader's last message until the first phase. */
     public void detectedAfter(Duration silence) {
         detection = Optional.of(new Phase("detection", silence.toNanos() / 1_000));
+    }
+
+    /**
+     * Replaces the detection with the time from the failure of the previous mfsmaster until the first phase. There is
+     * none if that time is unknown or not positive.
+     */
+    void masterFailedAt(OptionalLong nanos) {
+        detection = Optional.empty();
+        if (nanos.isPresent() && nanos.getAsLong() < startNanos) {
+            detectedAfter(Duration.ofNanos(startNanos - nanos.getAsLong()));
+        }
     }
 
     /** Returns the completed phases, preceded by the detection of the leader's loss if that is known. */

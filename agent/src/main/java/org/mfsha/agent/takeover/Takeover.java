@@ -29,6 +29,7 @@ import org.mfsha.agent.standby.stream.ReplicationStream;
 import org.mfsha.agent.takeover.GateOpening.Irrevocable;
 import org.mfsha.agent.takeover.GateOpening.NeverServed;
 import org.mfsha.agent.vip.VirtualIp;
+import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.recovery.PreviousMaster;
@@ -141,6 +142,9 @@ public final class Takeover {
         standbyController.abandonFetch();
         LOG.log(Level.INFO, "elected leader for epoch {0}; starting the takeover", String.valueOf(epoch));
         lease.begin(epoch, request.leaseUntilNanos());
+        if (request.reason() == EpochRecord.Reason.MASTER_LOST) {
+            request.phases().masterFailedAt(host.connections().failedByNanos());
+        }
         thread.runWithin(
                 TAKEOVER_TIMEOUT,
                 request.phases()::progressAtNanos,

@@ -237,7 +237,9 @@ public record TakeoverRequest(
                 adoption.isPresent() ? ADOPTION : reasonLabel(coldStart),
                 Instant.ofEpochMilli(startedAtMillis),
                 Optional.of(listeningAt),
-                reason() == EpochRecord.Reason.LEASE_LOST ? phases.phasesSinceLoss() : phases.phases(),
+                reason() == EpochRecord.Reason.LEASE_LOST || reason() == EpochRecord.Reason.MASTER_LOST
+                        ? phases.phasesSinceLoss()
+                        : phases.phases(),
                 List.of(),
                 0,
                 // A first start cannot know whether the metadata that it found is the latest.

@@ -117,7 +117,8 @@ final class MessageDispatcherTest {
     @Test
     void storesClientConnectionsSentByLeader() {
         var client = new ClientConnection(new InetSocketAddress("10.0.0.9", 4_000), 9421);
-        receive(PeerCodec.encode(new PeerMessage.Connections(1, 1, 0, 1, List.of(client), Duration.ZERO)));
+        receive(PeerCodec.encode(
+                new PeerMessage.Connections(1, 1, 0, 1, List.of(client), Duration.ZERO, Optional.empty())));
 
         assertThat(connections.all()).containsExactly(client);
     }

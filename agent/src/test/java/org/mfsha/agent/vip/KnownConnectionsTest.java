@@ -12,6 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.network.messages.ClientConnection;
 import org.mfsha.agent.network.messages.PeerMessage.Connections;
+import org.mfsha.linux.BootClock;
 
 final class KnownConnectionsTest {
     private final KnownConnections known = new KnownConnections();
@@ -123,15 +124,28 @@ final class KnownConnectionsTest {
     void outageIncludesTheStallThatTheLeaderReported() {
         Duration stall = Duration.ofHours(1);
 
-        KnownConnections.toMessages(2, 1, clients(1), stall).forEach(known::accept);
+        KnownConnections.toMessages(2, 1, clients(1), stall, Duration.ZERO).forEach(known::accept);
         assertThat(known.outage().orElseThrow()).isGreaterThanOrEqualTo(stall);
 
         messages(2, 2, 1).forEach(known::accept);
         assertThat(known.outage().orElseThrow()).isLessThan(stall);
     }
 
+    @Test
+    void failureOfTheMasterCountsFromTheStartOfAHangOnlyUntilItRepliesAgain() {
+        Duration hang = Duration.ofHours(1);
+        assertThat(known.failedByNanos()).isEmpty();
+
+        KnownConnections.toMessages(2, 1, clients(1), Duration.ZERO, hang).forEach(known::accept);
+        long afterHang = BootClock.nanos();
+        assertThat(known.failedByNanos().orElseThrow()).isLessThanOrEqualTo(afterHang - hang.toNanos());
+
+        messages(2, 1, 1).forEach(known::accept);
+        assertThat(known.failedByNanos().orElseThrow()).isGreaterThan(afterHang);
+    }
+
     private static List<Connections> messages(long epoch, long sequence, int clients) {
-        return KnownConnections.toMessages(epoch, sequence, clients(clients), Duration.ZERO);
+        return KnownConnections.toMessages(epoch, sequence, clients(clients), Duration.ZERO, Duration.ZERO);
     }
 
     private static List<ClientConnection> clients(int count) {

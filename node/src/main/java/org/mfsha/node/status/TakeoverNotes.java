@@ -15,8 +15,7 @@ import org.mfsha.core.history.EpochRecord.Reason;
  * @param warnings one line for each risk
  * @param gap explains the epochs between the previous takeover and this one; empty if there are none
  * @param pauseMillis an estimate of the longest pause of an application: the phases of the takeover, and the longest
- *     delay in the recovery. It omits the time until a hang was detected. Empty until the recovery has ended, and if
- *     the start of the outage is unknown
+ *     delay in the recovery. Empty until the recovery has ended, and if the start of the outage is unknown
  */
 public record TakeoverNotes(
         long epoch,
@@ -25,7 +24,7 @@ public record TakeoverNotes(
         List<String> warnings,
         Optional<String> gap,
         Optional<Long> pauseMillis) {
-    /** The reasons for which the leader resigns, so that the first phase starts with the outage. */
+    /** The reasons for which the leader resigns, so that the outage can start without a detection. */
     private static final List<String> IMMEDIATE_REASONS =
             List.of(RecordJson.label(Reason.SWITCHOVER), RecordJson.label(Reason.MASTER_LOST));
 

@@ -39,16 +39,19 @@ public final class ConnectionBroadcaster {
      * Records the connections on this node, and sends them.
      *
      * @param stall the time for which their peers have not been served
+     * @param unresponsive the time since mfsmaster's last reply; zero while it replies
      * @param recovering whether to send all parts, even if the list has not changed
      */
-    void publish(long epoch, List<ClientConnection> expected, Duration stall, boolean recovering) {
+    void publish(
+            long epoch, List<ClientConnection> expected, Duration stall, Duration unresponsive, boolean recovering) {
         knownConnections.replace(epoch, expected, stall);
+        knownConnections.recordUnresponsive(unresponsive);
         boolean changed = !expected.equals(broadcast);
         Set<String> nodes = Set.copyOf(health.current().keySet());
         boolean sendsAll = changed || recovering || !receivers.containsAll(nodes);
         receivers = nodes;
         broadcast = expected;
-        var parts = KnownConnections.toMessages(epoch, changed ? ++serial : serial, expected, stall);
+        var parts = KnownConnections.toMessages(epoch, changed ? ++serial : serial, expected, stall, unresponsive);
         for (int count = 0; count < parts.size() && (sendsAll || count < REPEATED_PARTS); count++) {
             PeerMessage part = parts.get(Math.floorMod(sentParts++, parts.size()));
             network.broadcast(_ -> part);

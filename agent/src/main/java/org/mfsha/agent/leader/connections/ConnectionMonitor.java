@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.leader.health.HealthCheck;
 import org.mfsha.agent.leader.tasks.LeaderTask;
 import org.mfsha.agent.leader.tasks.RetryUntilDone;
@@ -28,7 +29,7 @@ import org.mfsha.node.status.RecoveryStatus;
  * {@link #problems} may be called by any thread.
  */
 public final class ConnectionMonitor implements LeaderTask {
-    private static final long BROADCAST_INTERVAL_MILLIS = 1_000;
+    private static final long BROADCAST_INTERVAL_MILLIS = KnownConnections.REPORT_INTERVAL.toMillis();
 
     /**
      * Shorter during a recovery: every client reconnects at its start, and the next leader must know the
@@ -115,7 +116,7 @@ public final class ConnectionMonitor implements LeaderTask {
                 status.active() && !steady ? RECOVERY_BROADCAST_INTERVAL_MILLIS : BROADCAST_INTERVAL_MILLIS;
         intervalMillis += status.active() ? broadcaster.knownCount() / CONNECTIONS_PER_MILLI : 0;
         retries.run(
-                "could not update the list of client connections, so " + "clients would be slow to notice a takeover",
+                "could not update the list of client connections, so clients would be slow to notice a takeover",
                 this::broadcastNow);
         wasRecovering = status.active();
         if (BootClock.nanos() >= linkCheckDue) {
@@ -143,7 +144,7 @@ public final class ConnectionMonitor implements LeaderTask {
         List<ClientConnection> expected = wasRecovering ? recovery.withAwaitedPeers(established) : established;
         // The kernel keeps connections established for a master that does not respond.
         Duration stall = mountStall.update(unresponsive, established).plus(recovery.unresolvedOutage());
-        broadcaster.publish(epoch, expected, stall, wasRecovering);
+        broadcaster.publish(epoch, expected, stall, unresponsive, wasRecovering);
         if (!established.equals(resetsSuppressedTo)) {
             firewall.suppressResetsTo(established);
             resetsSuppressedTo = established;

@@ -163,16 +163,29 @@ public sealed interface PeerMessage {
      * @param connections the client endpoints and the mfsmaster ports they are connected to
      * @param stall how long the clients may already have been retrying their requests; zero while mfsmaster serves
      *     them
+     * @param unresponsive the time since mfsmaster's last reply; zero while it replies, and empty from release 0.7.0
      */
-    record Connections(long epoch, long serial, int part, int parts, List<ClientConnection> connections, Duration stall)
+    record Connections(
+            long epoch,
+            long serial,
+            int part,
+            int parts,
+            List<ClientConnection> connections,
+            Duration stall,
+            Optional<Duration> unresponsive)
             implements PeerMessage {
         /** The number of connections that fits into a datagram. */
         public static final int MAX_CONNECTIONS = 80;
 
-        /** Copies the list, and limits the stall to a range in which a receiver can calculate with it. */
+        /** Copies the list, and limits the durations to a range in which a receiver can calculate with them. */
         public Connections {
-            stall = Duration.ofMillis(Math.clamp(TimeUnit.MILLISECONDS.convert(stall), 0, Integer.MAX_VALUE));
+            stall = limit(stall);
+            unresponsive = unresponsive.map(Connections::limit);
             connections = List.copyOf(connections);
+        }
+
+        private static Duration limit(Duration duration) {
+            return Duration.ofMillis(Math.clamp(TimeUnit.MILLISECONDS.convert(duration), 0, Integer.MAX_VALUE));
         }
     }
 }

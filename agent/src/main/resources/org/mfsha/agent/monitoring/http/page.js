@@ -507,8 +507,7 @@ function renderEvents() {
 
 function describeTakeover(takeover, notes) {
   const reason = (TAKEOVER_REASONS[takeover.reason] || (() => takeover.reason))(takeover.previousLeader || "the leader");
-  const pause = notes.pauseMillis === undefined ? "" : "Applications paused for about " + formatDuration(notes.pauseMillis)
-    + (takeover.reason === "master-lost" ? " after the failure was detected. " : ". ");
+  const pause = notes.pauseMillis === undefined ? "" : "Applications paused for about " + formatDuration(notes.pauseMillis) + ". ";
   const isCertain = takeover.reason === "rollback" || (takeover.lostCount && !takeover.hasAllAcked);
   const remarks = [
     pause + toSentence(notes.verdict),

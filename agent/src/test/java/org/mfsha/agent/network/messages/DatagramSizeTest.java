@@ -203,7 +203,13 @@ final class DatagramSizeTest {
                 .toList();
 
         assertFits(new Connections(
-                random.nextLong(), random.nextLong(), 65_534, 65_535, connections, Duration.ofNanos(Long.MAX_VALUE)));
+                random.nextLong(),
+                random.nextLong(),
+                65_534,
+                65_535,
+                connections,
+                Duration.ofNanos(Long.MAX_VALUE),
+                Optional.of(Duration.ofNanos(Long.MAX_VALUE))));
     }
 
     private ElectionMessage election(Message message) {
