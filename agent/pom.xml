@@ -35,8 +35,8 @@
   </build>
 
   <properties>
-    <mfsha.coverage.lines>0.66</mfsha.coverage.lines>
-    <mfsha.coverage.branches>0.57</mfsha.coverage.branches>
+    <mfsha.coverage.lines>0.79</mfsha.coverage.lines>
+    <mfsha.coverage.branches>0.68</mfsha.coverage.branches>
   </properties>
 
   <dependencies>

@@ -26,8 +26,8 @@ final class NoLeaderAdviceTest {
     private static final Set<Enum<?>> TRANSIENT =
             Set.of(NoLeaderId.ELECTION, Reason.ADDRESS_UNCHECKED, Reason.TAKEOVER_FAILED, Reason.STOPPING);
 
-    /** No lab can reach this state, because all supported releases understand each other's messages. */
-    private static final Reason UNREACHABLE = Reason.RELEASE_INCOMPATIBLE;
+    /** All supported releases understand each other, so a test of the agent creates this state, and not a lab. */
+    private static final Reason OUTSIDE_LABS = Reason.RELEASE_INCOMPATIBLE;
 
     /** The classes that explain why there is no leader, or why a command is refused then. */
     private static final List<String> ADVISERS = List.of(
@@ -62,12 +62,14 @@ final class NoLeaderAdviceTest {
     void labTestFollowsAdviceForEachReasonWhyThereIsNoLeader() throws IOException {
         Stream<Reason> lasting = Stream.of(Reason.values()).filter(reason -> reason.kind() != Kind.PREFERENCE);
         List<String> ids = Stream.<Enum<?>>concat(Stream.of(NoLeaderId.values()), lasting)
-                .filter(id -> !TRANSIENT.contains(id) && id != UNREACHABLE)
+                .filter(id -> !TRANSIENT.contains(id) && id != OUTSIDE_LABS)
                 .map(RecordJson::label)
                 .toList();
 
         assertThat(inLabTests("Advice\\s*\\.for(?:Cluster|Node)\\([^;()]*\"([a-z-]+)\"\\)"))
                 .containsAll(ids);
+        assertThat(find(Pattern.compile("isBlockedBy\\(Reason\\.(\\w+)"), sources("agent/src/test")))
+                .contains(OUTSIDE_LABS.name());
     }
 
     @Test
