@@ -22,15 +22,12 @@ public enum Signals {
     /** Requests real-time priority. If that is not permitted, the command runs at normal priority. */
     private static final String REAL_TIME_PREFIX = "chrt --fifo --pid 50 $$ 2>/dev/null; ";
 
-    /**
-     * Stops processes and continues them after the given time, even on a busy machine. They must not supervise each
-     * other.
-     */
+    /** Stops processes and continues them after the given time, even on a busy machine. */
     public static void freezeFor(List<Long> pids, Duration duration) throws IOException, InterruptedException {
-        String script = REAL_TIME_PREFIX + "kill -STOP \"$@\"; sleep $0; kill -CONT \"$@\"";
-        List<String> command = new ArrayList<>(List.of("sh", "-c", script, Double.toString(duration.toMillis() / 1e3)));
-        pids.forEach(pid -> command.add(Long.toString(pid)));
-        Commands.tryRun(command);
+        List<String> byAge = pids.stream().sorted().map(String::valueOf).toList();
+        String script = "kill -STOP %s; sleep %s; kill -CONT %s"
+                .formatted(String.join(" ", byAge), duration.toMillis() / 1e3, String.join(" ", byAge.reversed()));
+        Commands.tryRun(List.of("sh", "-c", REAL_TIME_PREFIX + script));
     }
 
     /** Sends this signal. Processes that have already exited are ignored. */
