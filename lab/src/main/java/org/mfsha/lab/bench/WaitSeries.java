@@ -39,6 +39,7 @@ final class WaitSeries implements AutoCloseable {
     private final Supplier<LabSpec> specs;
     private final Path logs;
     private Optional<Cluster> current = Optional.empty();
+    private int started;
 
     /**
      * Describes a cluster.
@@ -73,14 +74,15 @@ final class WaitSeries implements AutoCloseable {
     /** Runs the trial with this number, which starts at 1. */
     Result run(int trial) throws IOException, InterruptedException, TimeoutException {
         List<WaitTrial.Fault> faults = List.of(WaitTrial.Fault.values());
+        WaitTrial.Fault fault = faults.get((trial - 1) % faults.size());
         boolean reusable = false;
         try {
-            SystemUnderTest system = prepareCluster(trial);
+            SystemUnderTest system = prepareCluster(trial, fault);
             Result result;
             RecoverySeries.renice(RecoverySeries.DAEMON_NICE_LEVEL);
             try {
-                result = new WaitTrial(system, site.layout(), faults.get((trial - 1) % faults.size()))
-                        .run("trial-" + trial, (trial - 1) / faults.size() + 1);
+                result = new WaitTrial(system, site.layout(), fault)
+                        .run("trial-" + ++started, (trial - 1) / faults.size() + 1);
             } finally {
                 RecoverySeries.renice(0);
             }
@@ -93,7 +95,8 @@ final class WaitSeries implements AutoCloseable {
         }
     }
 
-    private SystemUnderTest prepareCluster(int trial) throws IOException, InterruptedException, TimeoutException {
+    private SystemUnderTest prepareCluster(int trial, WaitTrial.Fault fault)
+            throws IOException, InterruptedException, TimeoutException {
         boolean returns = false;
         if (current.isPresent()) {
             Lab lab = current.get().system().lab();
@@ -108,12 +111,13 @@ final class WaitSeries implements AutoCloseable {
         Lab lab = system.lab();
         Duration timeout = lab.spec().scaled(READY_TIMEOUT);
         lab.awaitChunkserverDisks(timeout);
+        long checkedAt = System.nanoTime() + STANDBY_CHECK_TIME.toNanos();
         RecoveryWait.awaitSteadyState(lab, timeout);
         RecoveryWait.awaitAgent(lab, timeout);
-        if (returns && site.layout().isSmall()) {
-            TimeUnit.NANOSECONDS.sleep(STANDBY_CHECK_TIME.toNanos());
-        }
         system.awaitReady(timeout);
+        if (returns && site.layout().isSmall() && fault != WaitTrial.Fault.STANDBY_LOSS) {
+            TimeUnit.NANOSECONDS.sleep(checkedAt - System.nanoTime());
+        }
         // All hosts share one disk. Writeback of the metadata that was just copied must not overlap the trial.
         Commands.run("sync", "-f", lab.spec().directory().toString());
         return system;

@@ -27,14 +27,19 @@ import org.mfsha.lab.system.Await;
  * @param system the system under test; it must have a leader and standbys, and all chunks must be registered
  */
 record WaitTrial(SystemUnderTest system, Layout layout, Fault fault) {
-    /** The calls are observed for at most this long. Plain MooseFS makes some wait for minutes, or for ever. */
-    private static final Duration LIMIT = Duration.ofSeconds(45);
+    /**
+     * The calls are observed for at most this long, which covers MooseFS's timeouts of 10 s for a connection. Plain
+     * MooseFS makes some wait for minutes, or for ever, so that most trials of another tool last this long.
+     */
+    private static final Duration LIMIT = Duration.ofSeconds(15);
+
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(45);
 
     /** The trial starts and ends when the calls have run for this long, and none has been {@link #SLOW}. */
     private static final Duration STEADY = Duration.ofSeconds(2);
 
     private static final Duration SLOW = Duration.ofSeconds(1);
-    private static final long POLL_INTERVAL_MILLIS = 500;
+    private static final long POLL_INTERVAL_MILLIS = 250;
 
     /**
      * The single faults, in the order of their trials. A hang does not follow a crash of mfsmaster, because mfsha
@@ -69,7 +74,10 @@ record WaitTrial(SystemUnderTest system, Layout layout, Fault fault) {
             }
             CallTimes times = calls.times();
             TimeUnit.NANOSECONDS.sleep(STEADY.toNanos());
-            Await.until("steady calls before the fault", LIMIT, () -> times.isSteady(STEADY, SLOW, System.nanoTime()));
+            Await.until(
+                    "steady calls before the fault",
+                    START_TIMEOUT,
+                    () -> times.isSteady(STEADY, SLOW, System.nanoTime()));
             if (!system.leaders().equals(List.of(leader))) {
                 throw new IOException("the leader has changed before the fault");
             }
