@@ -210,8 +210,8 @@ struct write {
     uint32_t id, inode, index;
 };
 
-/* A record has room for this many sessions after their count. */
-#define MAX_OWNERS (MAX_RECORDED_REPLY / 4 - 1)
+/* A record has room for this many sessions beside their count and the time. */
+#define MAX_OWNERS (MAX_RECORDED_REPLY / 4 - 2)
 
 /* The sessions of which one owns a chunk lock. */
 struct owners {

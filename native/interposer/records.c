@@ -171,15 +171,17 @@ void records_add_receipt(uint32_t session, int64_t version) {
 }
 
 /*
- * Records the possible owners of the lock that an entry grants. They take the place of a reply, as count:32 and
- * session:32 for each, so that a standby which does not know such records accepts them (ReplyRecord.java).
+ * Records the possible owners of the lock that an entry grants. They take the place of a reply, as count:32,
+ * session:32 for each, and milliseconds:32, so that a standby which does not know such records accepts them
+ * (ReplyRecord.java). The entry itself has only whole seconds.
  */
 void records_add_owners(const struct entry *entry, const struct owners *owners) {
-    uint32_t fields[1 + MAX_OWNERS] = {htobe32(owners->count)};
+    uint32_t fields[2 + MAX_OWNERS] = {htobe32(owners->count)};
     for (uint32_t i = 0; i < owners->count; i++) {
         fields[1 + i] = htobe32(owners->sessions[i]);
     }
-    const struct reply list = {MATOCL_FUSE_WRITE_CHUNK, (const uint8_t *) fields, (1 + owners->count) * sizeof *fields};
+    fields[1 + owners->count] = htobe32((uint32_t) (clock_nanos(CLOCK_BOOTTIME) / MILLISECOND));
+    const struct reply list = {MATOCL_FUSE_WRITE_CHUNK, (const uint8_t *) fields, (2 + owners->count) * sizeof *fields};
     add_record(0, entry->version, checksum_of(entry), list);
 }
 

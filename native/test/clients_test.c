@@ -579,11 +579,14 @@ static void agent_takes_each_record_once_and_tolerates_any_count(void) {
 static bool has_owners(int inode, int index, const char *expected) {
     char listed[128] = "";
     take_records();
+    const uint32_t before = (uint32_t) (clock_nanos(CLOCK_BOOTTIME) / MILLISECOND);
     append("1|WRITE(%d,%d,0,0):30", inode, index);
+    const uint32_t elapsed = (uint32_t) (clock_nanos(CLOCK_BOOTTIME) / MILLISECOND) - before;
     if (take_records() > 0) {
         const uint64_t count = decode(taken->reply, 4);
         CHECK(is_record(taken, 0, next_version - 1) && be16toh(taken->reply_type) == MATOCL_FUSE_WRITE_CHUNK);
-        CHECK(count > 0 && be16toh(taken->reply_length) == 4 + 4 * count);
+        CHECK(count > 0 && be16toh(taken->reply_length) == 8 + 4 * count);
+        CHECK((uint32_t) decode(taken->reply + 4 + 4 * count, 4) - before <= elapsed);
         for (uint64_t i = 1; i <= count; i++) {
             sprintf(listed + strlen(listed), i == 1 ? "%lu" : " %lu", decode(taken->reply + 4 * i, 4));
         }
@@ -645,7 +648,7 @@ static void lock_gets_no_record_if_its_sessions_do_not_fit(void) {
     static struct client waiters[MAX_OWNERS + 1];
     uint8_t bytes[MESSAGE_BYTES];
     for (uint32_t i = 0; i <= MAX_OWNERS; i++) {
-        CHECK(i < MAX_OWNERS || has_owners(20, 0, "12 11 10 9 8 7 6 5 4 3 2 1"));
+        CHECK(i < MAX_OWNERS || has_owners(20, 0, "11 10 9 8 7 6 5 4 3 2 1"));
         waiters[i] = (struct client) {.phase = REGISTERED, .session = i + 1};
         client_scan_input(&waiters[i], bytes, build(bytes, CLTOMA_FUSE_WRITE_CHUNK, 1, "20 0 0:1"));
     }

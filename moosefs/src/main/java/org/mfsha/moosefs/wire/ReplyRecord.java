@@ -12,8 +12,9 @@ import java.util.stream.IntStream;
  * message, which the interposer adds to a standby's metalogger connection ({@code native/interposer/records.c}). Its
  * payload is {@code version:64 session:32 checksum:32 type:16 length:16}, and 52 bytes for the reply. Immutable.
  *
- * <p>The record of a {@code WRITE} entry has the {@link #owners} of its chunk lock in place of the reply, and the
- * session 0. Release 0.7.0 stores and forwards it like any other, and never asks for the record of such an entry.
+ * <p>The record of a {@code WRITE} entry has the {@link #owners} and the time of its chunk lock in place of the reply,
+ * and the session 0. Release 0.7.0 stores and forwards it like any other, and never asks for the record of such an
+ * entry.
  *
  * @param version the version of the entry
  * @param checksum {@link String#hashCode} of the entry's text. After a takeover, another entry can have that version
@@ -34,17 +35,27 @@ public record ReplyRecord(long version, long session, int checksum, int thread, 
     /** The length of the message, including its header. */
     public static final int BYTES = HEADER_BYTES + REPLY_OFFSET + MAX_REPLY_BYTES;
 
-    /** The number of sessions that fit into a record after their count. */
-    public static final int MAX_OWNERS = MAX_REPLY_BYTES / Integer.BYTES - 1;
+    /** The number of sessions that fit into a record beside their count and the time. */
+    public static final int MAX_OWNERS = MAX_REPLY_BYTES / Integer.BYTES - 2;
 
     /** Marks a list of owners. It is MATOCL_FUSE_WRITE_CHUNK, which is never recorded as a reply. */
     private static final int OWNERS_TYPE = 435;
 
+    /**
+     * Describes a chunk lock.
+     *
+     * @param sessions one of them has got the lock
+     * @param grantedAtMillis when mfsmaster wrote the entry, on its host's {@code CLOCK_BOOTTIME}, modulo 2^32
+     */
+    public record Owners(Set<Long> sessions, int grantedAtMillis) {}
+
     /** Creates the record that the interposer makes for the entry of a chunk lock. */
-    public static ReplyRecord ofOwners(long version, int checksum, Set<Long> owners) {
+    public static ReplyRecord ofOwners(long version, int checksum, Owners lock) {
+        Set<Long> owners = lock.sessions();
         ByteBuffer list =
-                ByteBuffer.allocate((1 + owners.size()) * Integer.BYTES).putInt(owners.size());
+                ByteBuffer.allocate((2 + owners.size()) * Integer.BYTES).putInt(owners.size());
         owners.forEach(owner -> list.putInt(owner.intValue()));
+        list.putInt(lock.grantedAtMillis());
         return new ReplyRecord(version, 0, checksum, owners.size(), Optional.of(new Packet(OWNERS_TYPE, list.array())));
     }
 
@@ -85,14 +96,16 @@ public record ReplyRecord(long version, long session, int checksum, int thread, 
         return checksum == entryText.hashCode();
     }
 
-    /** Returns the sessions of which one has got the entry's chunk lock; empty for any other kind of record. */
-    public Optional<Set<Long>> owners() {
+    /** Returns the description of the entry's chunk lock; empty for any other kind of record. */
+    public Optional<Owners> owners() {
         return reply.filter(
-                        list -> list.type() == OWNERS_TYPE && list.payload().length == (1L + thread) * Integer.BYTES)
-                .map(list -> IntStream.rangeClosed(1, thread)
-                        .map(index -> ByteBuffer.wrap(list.payload()).getInt(index * Integer.BYTES))
-                        .mapToObj(Integer::toUnsignedLong)
-                        .collect(Collectors.toUnmodifiableSet()));
+                        list -> list.type() == OWNERS_TYPE && list.payload().length == (2L + thread) * Integer.BYTES)
+                .map(list -> ByteBuffer.wrap(list.payload()).asIntBuffer())
+                .map(fields -> new Owners(
+                        IntStream.rangeClosed(1, thread)
+                                .mapToObj(index -> Integer.toUnsignedLong(fields.get(index)))
+                                .collect(Collectors.toUnmodifiableSet()),
+                        fields.get(thread + 1)));
     }
 
     /** Returns this record as it is after its receipt. */

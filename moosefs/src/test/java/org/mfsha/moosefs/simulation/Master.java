@@ -21,6 +21,7 @@ import java.util.function.Supplier;
 import org.mfsha.moosefs.simulation.Chunkserver.Copy;
 import org.mfsha.moosefs.simulation.Metadata.Entry;
 import org.mfsha.moosefs.wire.Packet;
+import org.mfsha.moosefs.wire.ReplyRecord.Owners;
 
 /** One mfsmaster, as its clients see it (matoclserv.c and filesystem.c, 3.0.117 and 4.59.2). */
 final class Master {
@@ -395,7 +396,7 @@ final class Master {
                 .filter(waiter -> waiter.chunkId == chunkId && waiter.request.packet.type() == Wire.WRITE_CHUNK)
                 .forEach(waiter -> sessions.add(waiter.request.connection.mount.session));
         if (changelog.size() % 5 != 0) {
-            changelog.add(changelog.removeLast().withOwners(sessions));
+            changelog.add(changelog.removeLast().withOwners(new Owners(sessions, (int) (events.now() / Events.MILLI))));
         }
     }
 

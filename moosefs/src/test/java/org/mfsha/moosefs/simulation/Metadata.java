@@ -5,9 +5,11 @@ import static java.util.Objects.requireNonNull;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.mfsha.moosefs.wire.ReplyRecord.Owners;
 
 /** The state of mfsmaster that its changelog restores (filesystem.c and chunks.c). */
 final class Metadata {
@@ -18,15 +20,15 @@ final class Metadata {
      *
      * @param inode the file that loses an acknowledged change with this entry; 0 for none
      * @param storedAt when the standby has it
-     * @param owners the sessions that the interposer has recorded for a chunk lock; none if there is no record
+     * @param owners what the interposer has recorded for a chunk lock
      */
-    record Entry(String text, int inode, long storedAt, Consumer<Metadata> change, Set<Long> owners) {
+    record Entry(String text, int inode, long storedAt, Consumer<Metadata> change, Optional<Owners> owners) {
         Entry(String text, int inode, long storedAt, Consumer<Metadata> change) {
-            this(text, inode, storedAt, change, Set.of());
+            this(text, inode, storedAt, change, Optional.empty());
         }
 
-        Entry withOwners(Set<Long> sessions) {
-            return new Entry(text, inode, storedAt, change, sessions);
+        Entry withOwners(Owners recorded) {
+            return new Entry(text, inode, storedAt, change, Optional.of(recorded));
         }
     }
 

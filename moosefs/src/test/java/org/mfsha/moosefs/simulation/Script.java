@@ -228,6 +228,32 @@ enum Script {
                 crashAndCutOff(simulation, files.getFirst().mount);
             });
         }
+    },
+
+    /** Fast overwrites are followed by an append that keeps failing. Its mount appends again after the crash. */
+    FAILING_APPEND {
+        @Override
+        void start(Simulation simulation, List<OpenFile> files) {
+            simulation.ledger.expectErrors();
+            OpenFile journal = simulation.openNewFile(files.getFirst().mount);
+            for (long time = 0; time < SECOND; time += 50 * MILLI) {
+                journal.mount.after(time, () -> {
+                    journal.write(0);
+                    journal.flush(() -> {});
+                });
+            }
+            simulation.during(SECOND, () -> {
+                simulation.chunkservers.forEach(server -> server.fail(15 * SECOND, false));
+                journal.append(() -> {});
+            });
+            Runnable crash = () -> {
+                simulation.crash();
+                journal.append(() -> {});
+            };
+            simulation.during(
+                    SECOND + simulation.events.between(0, 8 * SECOND),
+                    () -> simulation.afterNext("UNLOCK", () -> simulation.during(10 * MILLI, crash)));
+        }
     };
 
     static final int SEEDS = 100;

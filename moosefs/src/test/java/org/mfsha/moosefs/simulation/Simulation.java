@@ -157,6 +157,11 @@ final class Simulation {
         events.after(2 * SECOND, () -> faults.start(this, files));
     }
 
+    /** Creates a file that only this mount has open. */
+    OpenFile openNewFile(Mount mount) {
+        return open(mount, createFile());
+    }
+
     private int createFile() {
         int inode = newInode();
         master.log(
@@ -393,7 +398,8 @@ final class Simulation {
         for (Entry entry : old.changelog) {
             if (switchover || entry.storedAt() <= events.now()) {
                 // After a takeover that may lack acknowledged entries, the earlier records no longer count.
-                Set<Long> owners = switchover || settings.synchronous() ? entry.owners() : Set.of();
+                Optional<ReplyRecord.Owners> owners =
+                        switchover || settings.synchronous() ? entry.owners() : Optional.empty();
                 stored.add(new Entry(entry.text(), entry.inode(), 0, entry.change(), owners));
             } else {
                 events.trace(entry.inode(), () -> "lost: " + entry.text());
@@ -491,9 +497,11 @@ final class Simulation {
         try (TakeoverEntries planner = TakeoverEntries.from(CHECKPOINT, START_SECONDS)) {
             planner.useOwnerRecords(ownerRecords);
             for (Entry entry : stored) {
-                if (!entry.owners().isEmpty()) {
+                if (entry.owners().isPresent()) {
                     ownerRecords.add(ReplyRecord.ofOwners(
-                            planner.nextVersion(), entry.text().hashCode(), entry.owners()));
+                            planner.nextVersion(),
+                            entry.text().hashCode(),
+                            entry.owners().get()));
                 }
                 planner.accept(new ChangelogEntry(planner.nextVersion(), entry.text()));
             }

@@ -2,7 +2,6 @@ package org.mfsha.moosefs.takeover.clients;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.LongStream;
 import org.mfsha.moosefs.wire.ProtocolException;
 import org.mfsha.moosefs.wire.ReplyRecord;
@@ -28,7 +27,7 @@ final class OwnerRecords {
     }
 
     /** See {@link ReplyRecords#ownersOf}. */
-    Optional<Set<Long>> ownersOf(long version, int checksum) {
+    Optional<ReplyRecord.Owners> ownersOf(long version, int checksum) {
         return find(version).filter(found -> found.checksum() == checksum).flatMap(ReplyRecord::owners);
     }
 

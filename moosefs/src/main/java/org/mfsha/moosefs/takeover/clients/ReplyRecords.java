@@ -6,7 +6,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -83,12 +82,12 @@ public final class ReplyRecords {
     }
 
     /**
-     * Returns the sessions of which one has got the chunk lock of an entry; empty without a record. Runs in constant
+     * Returns who can have got the chunk lock of an entry, and when; empty without a record. Runs in constant
      * time, and does not {@link #readLocalMaster}.
      *
      * @param checksum see {@link ReplyRecord#checksum}
      */
-    public synchronized Optional<Set<Long>> ownersOf(long version, int checksum) {
+    public synchronized Optional<ReplyRecord.Owners> ownersOf(long version, int checksum) {
         return owners.ownersOf(version, checksum);
     }
 

@@ -76,8 +76,9 @@ public final class ChunkLockTracker implements Tracker {
      *
      * @param length the length to which the write extended its file, or 0
      * @param sleep the longest time for which the client sleeps before its retry, in case the write has failed
+     * @param grant the entry that locked the chunk for the write; empty for a truncation
      */
-    private record WriteEnd(long seconds, long length, Duration sleep) {}
+    private record WriteEnd(long seconds, long length, Duration sleep, Optional<ChunkLock.Grant> grant) {}
 
     private final LinkedHashMap<Long, ChunkLock> locks = new LinkedHashMap<>(); // oldest first
     private final LinkedHashMap<RecentWrite, WriteEnd> ends = new LinkedHashMap<>(); // oldest first
@@ -161,7 +162,7 @@ public final class ChunkLockTracker implements Tracker {
                 if (entry.arguments().size() > 2 && entry.number(2) != 0) {
                     recordRecent(
                             RecentWrite.ofTruncation(entry.number(0), entry.number(1)),
-                            new WriteEnd(entry.timestampSeconds(), 0, Duration.ZERO));
+                            new WriteEnd(entry.timestampSeconds(), 0, Duration.ZERO, Optional.empty()));
                 }
             }
             case REPAIR -> onLengthChanged(entry.number(0), 0);
@@ -288,7 +289,8 @@ public final class ChunkLockTracker implements Tracker {
     private void recordWriteEnd(@Nullable ChunkLock lock, long seconds) {
         if (lock != null && lock.inode() != 0) {
             long length = lastLengthInode == lock.inode() ? lastLength : 0;
-            recordRecent(recentWrite(lock), new WriteEnd(seconds, length, possibleSleep(lock, length)));
+            Duration sleep = possibleSleep(lock, length);
+            recordRecent(recentWrite(lock), new WriteEnd(seconds, length, sleep, Optional.of(lock.grant())));
         }
     }
 
@@ -298,11 +300,16 @@ public final class ChunkLockTracker implements Tracker {
      *
      * <p>The changelog does not show whether a write has failed. Two consecutive writes that do not extend the file may
      * be failed appends, although successful overwrites look the same. After a failure, the client sleeps one step
-     * longer than it did before this attempt.
+     * longer than it did before this attempt. A write that has followed within one step can be the second failure at
+     * most, and the proxy always waits for the retry of that (writedata.c, write_worker; 3.0.117 and 4.59.2).
      */
     private Duration possibleSleep(ChunkLock lock, long length) {
         WriteEnd previous = ends.get(recentWrite(lock));
         if (length != 0 || previous == null || previous.length != 0 || lock.cause() == ChunkLock.Cause.TRUNCATE) {
+            return Duration.ZERO;
+        }
+        if (previous.grant.isPresent()
+                && owners.followsWithin(MooseConstants.RETRY_STEP, previous.grant.get(), lock.grant())) {
             return Duration.ZERO;
         }
         long pauseSeconds = lock.lockedUntilSeconds() - LOCK_SECONDS - previous.seconds;

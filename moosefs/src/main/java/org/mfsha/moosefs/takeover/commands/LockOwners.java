@@ -1,5 +1,6 @@
 package org.mfsha.moosefs.takeover.commands;
 
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -63,7 +64,27 @@ final class LockOwners {
                 : grant.owners().or(() -> recorded(grant.version(), grant.checksum()));
     }
 
+    /**
+     * Returns whether one session has certainly got both locks, and less than the given time apart. The clocks of two
+     * leaders are unrelated, so their records almost never seem that close.
+     */
+    boolean followsWithin(Duration time, ChunkLock.Grant earlier, ChunkLock.Grant later) {
+        Optional<ReplyRecord.Owners> first = recordOf(earlier.version(), earlier.checksum());
+        Optional<ReplyRecord.Owners> second = recordOf(later.version(), later.checksum());
+        if (first.isEmpty() || second.isEmpty() || earlier.isRenewal() || later.isRenewal()) {
+            return false;
+        }
+        Set<Long> sessions = first.get().sessions();
+        long millis = Integer.toUnsignedLong(
+                second.get().grantedAtMillis() - first.get().grantedAtMillis());
+        return sessions.size() == 1 && sessions.equals(second.get().sessions()) && millis < time.toMillis();
+    }
+
     private Optional<Set<Long>> recorded(long version, int checksum) {
+        return recordOf(version, checksum).map(ReplyRecord.Owners::sessions);
+    }
+
+    private Optional<ReplyRecord.Owners> recordOf(long version, int checksum) {
         return records.flatMap(all -> all.ownersOf(version, checksum));
     }
 }

@@ -8,10 +8,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
@@ -20,6 +24,7 @@ import org.mfsha.moosefs.takeover.clients.ReplyRecords;
 import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
 import org.mfsha.moosefs.wire.ReplyRecord;
+import org.mfsha.moosefs.wire.ReplyRecord.Owners;
 
 /** Tests who can own a chunk lock after a takeover. The sessions 1 to 3 have the file 5 open. */
 final class LockOwnersTest {
@@ -50,9 +55,14 @@ final class LockOwnersTest {
     }
 
     private void log(String text, Long... owners) throws IOException {
+        logAt(0, text, owners);
+    }
+
+    private void logAt(int millis, String text, Long... owners) throws IOException {
         if (owners.length > 0) {
-            records.addAll(ReplyRecord.ofOwners(planner.nextVersion(), text.hashCode(), Set.of(owners))
-                    .encode());
+            records.addAll(
+                    ReplyRecord.ofOwners(planner.nextVersion(), text.hashCode(), new Owners(Set.of(owners), millis))
+                            .encode());
         }
         planner.accept(new ChangelogEntry(planner.nextVersion(), text));
     }
@@ -81,7 +91,8 @@ final class LockOwnersTest {
 
     @Test
     void recordOfAnotherLeadersEntryIsIgnored() throws IOException {
-        records.add(ReplyRecord.ofOwners(planner.nextVersion(), "994|WRITE(5,0,0,0):77".hashCode(), Set.of(1L)));
+        records.add(ReplyRecord.ofOwners(
+                planner.nextVersion(), "994|WRITE(5,0,0,0):77".hashCode(), new Owners(Set.of(1L), 0)));
         log(WRITE);
 
         assertThat(possibleOwners(LostTail.NONE)).containsExactly(1L, 2L, 3L);
@@ -90,7 +101,7 @@ final class LockOwnersTest {
     @Test
     void recordCountsIfItArrivesAfterItsEntry() throws IOException {
         log(WRITE);
-        records.add(ReplyRecord.ofOwners(planner.nextVersion() - 1, WRITE.hashCode(), Set.of(2L)));
+        records.add(ReplyRecord.ofOwners(planner.nextVersion() - 1, WRITE.hashCode(), new Owners(Set.of(2L), 0)));
 
         assertThat(possibleOwners(LostTail.NONE)).containsExactly(2L);
     }
@@ -119,7 +130,39 @@ final class LockOwnersTest {
         assertThat(records.snapshot()).containsOnly(Map.entry(9L, receipt));
         assertThat(records.of(planner.nextVersion() - 1, 5))
                 .extracting(ReplyRecord::owners)
-                .containsExactly(Optional.of(Set.of(1L)));
+                .containsExactly(Optional.of(new Owners(Set.of(1L), 0)));
+    }
+
+    /** The changelog shows the same two overwrites in each case. The last row has a clock that wraps around. */
+    @ParameterizedTest
+    @CsvSource({
+        "1000, 1299, 1, 1, false",
+        "1000, 1300, 1, 1, true",
+        "1000, 999, 1, 1, true",
+        "1000, 1020, 1, 2, true",
+        "1000, 1020, 1 2, 1 2, true",
+        "1000, 1020, , 1, true",
+        "1000, 1020, 1, , true",
+        "2147483640, -2147483640, 1, 1, false"
+    })
+    void expectsNoLongSleepOnlyIfOneSessionHasWrittenTwiceWithoutAPause(
+            int firstMillis, int secondMillis, @Nullable String first, @Nullable String second, boolean sleeps)
+            throws IOException {
+        logAt(firstMillis, WRITE, sessions(first));
+        log("995|UNLOCK(77)");
+        logAt(secondMillis, WRITE, sessions(second));
+        log("995|UNLOCK(77)");
+
+        InheritedState inherited =
+                planner.plan(planner.nextVersion(), NOW, LostTail.NONE).inherited();
+
+        assertThat(inherited.sleepingWrites().containsKey(5L)).isEqualTo(sleeps);
+    }
+
+    private static Long[] sessions(@Nullable String list) {
+        return list == null
+                ? new Long[0]
+                : Stream.of(list.split(" ", -1)).map(Long::valueOf).toArray(Long[]::new);
     }
 
     @Test
