@@ -5,6 +5,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -50,6 +51,11 @@ final class Announcer {
     private static final int LATE_BATCH = 64;
 
     private static final long RELEASE_POLL_MILLIS = 10;
+
+    /** By this time after the end of a leadership, the kernel has repeated the SYN of a local mount by itself. */
+    private static final Duration SYN_TIMEOUT = Duration.ofMillis(1_500);
+
+    private static final int SUCCESSOR_POLL_MILLIS = 25;
 
     /**
      * The longest wait for the guard to remove the virtual IP before the connections are reset. After this time,
@@ -253,16 +259,45 @@ final class Announcer {
     /**
      * Tickles the mounts on this host that are trying to connect. One that has noticed the new address before mfsmaster
      * listened would repeat its SYN only after a second. An unexpected ACK makes it do so at once (tcp_input.c,
-     * tcp_rcv_synsent_state_process, since Linux 5.6). Failures are only logged.
+     * tcp_rcv_synsent_state_process, since Linux 5.6). That works only once, so an mfsmaster must be listening.
      */
     void hurryLocalMounts() {
+        tickle(connectingMounts());
+    }
+
+    /**
+     * Hurries the mounts on this host as soon as the next leader listens. They see this node's mfsmaster end, and try
+     * to connect too early. The next leader does not know these attempts, and cannot tickle them.
+     */
+    void hurryLocalMountsAfterTakeover(CountDownLatch cancelled) throws InterruptedException {
+        long deadline = BootClock.nanos() + SYN_TIMEOUT.toNanos();
+        while (BootClock.nanos() - deadline < 0 && !cancelled.await(SUCCESSOR_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+            if (!connectingMounts().isEmpty() && isMasterListening()) {
+                hurryLocalMounts();
+                return;
+            }
+        }
+    }
+
+    private boolean isMasterListening() {
+        try (var socket = new Socket()) {
+            socket.connect(new InetSocketAddress(configs.getFirst().address(), clientPort), SUCCESSOR_POLL_MILLIS);
+            return true;
+        } catch (IOException _) {
+            return false; // The takeover has not ended yet.
+        }
+    }
+
+    /** A failure is only logged. */
+    private List<ClientConnection> connectingMounts() {
         try {
-            tickle(TcpConnections.entries(connection -> isClientEndpoint(connection.remote())).stream()
+            return TcpConnections.entries(connection -> isClientEndpoint(connection.remote())).stream()
                     .filter(TcpConnections.Entry::connecting)
                     .map(entry -> new ClientConnection(entry.connection().local(), clientPort))
-                    .toList());
+                    .toList();
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not list the connections of local mounts: {0}", e.getMessage());
+            return List.of();
         }
     }
 

@@ -64,6 +64,7 @@ final class HostAnnouncements implements Announcements {
     @Override
     public void stopAnnouncing() {
         CountDownLatch cancelled = announcer.stop();
+        Workers.startVirtual("hurry-local-mounts", () -> announcer.hurryLocalMountsAfterTakeover(cancelled));
         List<ClientConnection> connections = firewall.hosted();
         if (!connections.isEmpty()) {
             Workers.startVirtual("reset-hosted", () -> resetHosted(connections, cancelled));

@@ -14,6 +14,7 @@ import java.net.StandardProtocolFamily;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -198,6 +199,33 @@ final class HostVirtualIpIT {
                 Await.until("an early connection", () -> connectsEarly(announcer));
             }
         });
+    }
+
+    /** A tickle before the port is open would use up the only early repetition of the SYN. */
+    @Test
+    void formerLeaderHurriesItsMountWhenTheNextMasterListens() throws Exception {
+        host.run(() -> {
+            shell("ip address add 10.0.0.100/32 dev " + host.virtualIp().interfaceName());
+            shell("nft 'add table ip early; add set ip early ports { type inet_service; flags timeout; };"
+                    + " add chain ip early in { type filter hook input priority 0; };"
+                    + " add rule ip early in tcp dport @ports drop'");
+            var announcer = new Announcer(List.of(host.virtualIp()), 9421, known);
+            try (var _ = new ServerSocket(9421)) {
+                Await.until("an early connection", () -> connectsEarlyToSuccessor(announcer));
+            }
+        });
+    }
+
+    private boolean connectsEarlyToSuccessor(Announcer announcer) throws IOException, InterruptedException {
+        shell("nft 'add element ip early ports { 9421 timeout 300ms }'");
+        try (var mount = SocketChannel.open(StandardProtocolFamily.INET)) {
+            mount.bind(new InetSocketAddress(OWN_ADDRESS.getAddress(), 0)).configureBlocking(false);
+            long deadline = System.nanoTime() + Duration.ofMillis(900).toNanos();
+            boolean wasOpen = mount.connect(new InetSocketAddress("10.0.0.100", 9421)) || mount.finishConnect();
+            announcer.hurryLocalMountsAfterTakeover(new CountDownLatch(1));
+            Await.until("the repeated SYN", mount::finishConnect);
+            return !wasOpen && System.nanoTime() - deadline < 0;
+        }
     }
 
     private static boolean connectsEarly(Announcer announcer) throws IOException, InterruptedException {
