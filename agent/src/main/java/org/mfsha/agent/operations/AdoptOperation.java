@@ -187,7 +187,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, Outcome> {
         }
         caller.progress("Replacing the unmanaged mfsmaster");
         try {
-            SwitchoverOperation.awaitStartTime();
+            SwitchoverOperation.awaitStartTime(List.of());
             master.setAdoptionAllowed(true);
             core.notifySelfChanged();
             core.await(view -> CoreClient.isServing(view) || !master.isAdoptionAllowed(), TIMEOUT);

@@ -40,8 +40,13 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     private static final Logger LOG = System.getLogger(SwitchoverOperation.class.getName());
     private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(3);
     private static final long SECOND_MILLIS = 1_000;
-    /** The time from the start of a switchover until the new mfsmaster listens, plus a margin. */
-    private static final long LEAD_TIME_MILLIS = 350;
+    /** The time from the start of a switchover until the new mfsmaster listens on fast hosts, plus a margin. */
+    private static final long MIN_LEAD_MILLIS = 350;
+
+    /** The part of that time which precedes the campaign, and which the history therefore lacks, plus a margin. */
+    private static final long DRAIN_MILLIS = 200;
+
+    private static final int RECENT_TAKEOVERS = 3;
 
     private static final Duration OUTCOME_TIMEOUT = Duration.ofSeconds(10);
     /** Long enough for a successor with a slow disk to take over and report that in its next heartbeat. */
@@ -239,7 +244,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         List<Risk> lost = protection.lostBySwitchover(successor);
         boolean wasProtected = protection.isActive();
         progress.accept("starting within one second, timed to the chunkservers' reconnect interval");
-        awaitStartTime();
+        awaitStartTime(history.all());
         long epoch = core.view().leaderEpoch();
         String plan = core.submitOrThrow(new Event.SwitchoverRequested(target, true), "switchover refused: ");
         progress.accept(plan + ": clients wait while it receives the last changelog entries");
@@ -347,11 +352,24 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         Thread.sleep(RELOAD_SETTLE_TIME.minus(health.timeSinceReload()));
     }
 
-    /** Sleeps until {@link #LEAD_TIME_MILLIS} before the next whole second, which takes less than one second. */
-    static void awaitStartTime() throws OperationException, InterruptedException {
-        long intoSecond = System.currentTimeMillis() % SECOND_MILLIS;
-        long start = SECOND_MILLIS - LEAD_TIME_MILLIS;
-        Thread.sleep((start - intoSecond + SECOND_MILLIS) % SECOND_MILLIS);
+    /** Sleeps until {@link #leadMillis} before the next whole second, which takes less than one second. */
+    static void awaitStartTime(List<TakeoverRecord> takeovers) throws InterruptedException {
+        Thread.sleep(Math.floorMod(-leadMillis(takeovers) - System.currentTimeMillis(), SECOND_MILLIS));
+    }
+
+    /**
+     * Estimates how long a switchover needs until the new mfsmaster listens. An estimate that is too short costs the
+     * clients a further second, so it follows the slowest recent takeover. One that took much longer had another cause.
+     *
+     * @param takeovers the history, oldest first
+     */
+    static long leadMillis(List<TakeoverRecord> takeovers) {
+        return takeovers.reversed().stream()
+                .limit(RECENT_TAKEOVERS)
+                .flatMap(each -> each.listeningAt().map(at -> Duration.between(each.startedAt(), at)).stream())
+                .mapToLong(duration -> DRAIN_MILLIS + duration.toMillis())
+                .filter(millis -> millis < SECOND_MILLIS)
+                .reduce(MIN_LEAD_MILLIS, Math::max);
     }
 
     private static Optional<NodeId> target(Api.Switchover request) throws OperationException {
