@@ -54,8 +54,24 @@ final class LostHostReset {
     private static final int MIN_UNANSWERED = 2;
 
     /**
-     * The rounds, of 0.15 s each, in which only mfsmaster's connection is reset. A write that fails before mfsmaster
-     * has lost the chunkserver gets the same chain again, and sleeps longer after each failure (writedata.c).
+     * mfsmaster may send nothing for a second (matocsserv.c, matocsserv_serve). A second retransmission could then come
+     * after the {@link #MASTER_ROUNDS}.
+     */
+    private static final int MIN_UNANSWERED_OF_MASTER = 1;
+
+    /**
+     * A chunkserver makes so many attempts to connect to the next one of a chain, each at once after the previous
+     * failure (mainserv.c, CONNECT_RETRIES). One reset in each round would take three seconds.
+     */
+    private static final int MAX_ATTEMPTS = 10;
+
+    /** The time for which such a further attempt may be pending. A host that has returned answers within it. */
+    private static final long ATTEMPT_MILLIS = 5;
+
+    /**
+     * The rounds, of 0.15 s each, in which only mfsmaster's connection is reset, if it has one. A write that fails
+     * before mfsmaster has lost the chunkserver gets the same chain again, and sleeps longer after each failure
+     * (writedata.c).
      */
     private static final int MASTER_ROUNDS = 2;
 
@@ -78,19 +94,21 @@ final class LostHostReset {
         long delayMillis = IDLE_INTERVAL_MILLIS;
         while (!failed.await(delayMillis, TimeUnit.MILLISECONDS)) {
             ClusterConfig config = members.cluster();
-            known.to(masterPort).stream()
+            Set<InetAddress> registered = known.to(masterPort).stream()
                     .map(connection -> connection.client().getAddress())
-                    .filter(config::hasNodeAt)
-                    .forEach(chunkservers::add);
+                    .collect(Collectors.toSet());
+            registered.stream().filter(config::hasNodeAt).forEach(chunkservers::add);
             servers.all().forEach(server -> dataPorts.add(server.port()));
             Set<InetAddress> overdue = new HashSet<>(overdueAddresses(config, peers));
             overdue.retainAll(chunkservers);
             Map<InetAddress, State> states = probe(overdue, config.agentPort());
             try {
-                resetConnections(overdue.stream()
+                Set<InetAddress> lost = overdue.stream()
                         .filter(host -> states.get(host) == State.SILENT)
                         .flatMap(servers::addressesOf)
-                        .collect(Collectors.toSet()));
+                        .collect(Collectors.toSet());
+                startRound(lost, registered);
+                resetConnections(lost);
             } catch (IOException e) {
                 LOG.log(
                         Level.WARNING,
@@ -128,10 +146,20 @@ final class LostHostReset {
                 .reduce(IDLE_INTERVAL_MILLIS, Math::min);
     }
 
-    private void resetConnections(Set<InetAddress> lost) throws IOException {
+    /** Each further attempt to connect is listed twice: when it has begun, and when it is still pending. */
+    void resetConnections(Set<InetAddress> lost) throws IOException, InterruptedException {
+        if (resetSelected(lost).stream().anyMatch(TcpConnections.Entry::connecting)) {
+            for (int pass = 0; pass < 2 * MAX_ATTEMPTS; pass++) {
+                TimeUnit.MILLISECONDS.sleep(ATTEMPT_MILLIS); // The kernel reports no new connections.
+                var _ = resetSelected(lost);
+            }
+        }
+    }
+
+    private List<TcpConnections.Entry> resetSelected(Set<InetAddress> lost) throws IOException {
         List<TcpConnections.Entry> entries =
-                lost.isEmpty() ? List.of() : TcpConnections.entries(connection -> isAffected(connection, lost));
-        for (var entry : select(lost, entries)) {
+                select(lost.isEmpty() ? List.of() : TcpConnections.entries(connection -> isAffected(connection, lost)));
+        for (var entry : entries) {
             if (TcpConnections.reset(entry.connection()) && !entry.connecting()) {
                 LOG.log(
                         Level.INFO,
@@ -139,6 +167,7 @@ final class LostHostReset {
                         entry.connection().remote().getAddress().getHostAddress());
             }
         }
+        return entries;
     }
 
     private boolean hasAnsweredRecently(InetAddress host) {
@@ -166,22 +195,32 @@ final class LostHostReset {
         return votes >= config.quorumSize() ? overdue : Set.of();
     }
 
-    /**
-     * Returns the connections to reset in this round. An attempt to connect is selected if it was already pending in
-     * the previous one.
-     */
-    List<TcpConnections.Entry> select(Set<InetAddress> lost, List<TcpConnections.Entry> entries) {
+    /** @param registered the addresses of the chunkservers in the leader's last list of its connections */
+    void startRound(Set<InetAddress> lost, Set<InetAddress> registered) {
         roundsLost.keySet().retainAll(lost);
-        lost.forEach(host -> roundsLost.merge(host, 1, Integer::sum));
+        int step = lost.stream().anyMatch(registered::contains) ? 1 : MASTER_ROUNDS + 1;
+        lost.forEach(host -> roundsLost.merge(host, step, Integer::sum));
+    }
+
+    /**
+     * Returns the connections to reset now. An attempt to connect is selected if it was already pending in the previous
+     * call.
+     */
+    List<TcpConnections.Entry> select(List<TcpConnections.Entry> entries) {
         List<TcpConnections.Entry> affected = entries.stream()
-                .filter(entry -> isAffected(entry.connection(), lost))
+                .filter(entry -> isAffected(entry.connection(), roundsLost.keySet()))
                 .toList();
         List<TcpConnections.Entry> selected = affected.stream()
                 .filter(entry -> isDue(entry.connection()))
-                .filter(entry -> entry.connecting() ? previous.contains(entry) : entry.unanswered() >= MIN_UNANSWERED)
+                .filter(entry -> entry.connecting() ? previous.contains(entry) : isUnanswered(entry))
                 .toList();
         previous = Set.copyOf(affected);
         return selected;
+    }
+
+    private boolean isUnanswered(TcpConnections.Entry entry) {
+        boolean isMaster = entry.connection().local().getPort() == masterPort;
+        return entry.unanswered() >= (isMaster ? MIN_UNANSWERED_OF_MASTER : MIN_UNANSWERED);
     }
 
     private boolean isDue(TcpConnections.Connection connection) {

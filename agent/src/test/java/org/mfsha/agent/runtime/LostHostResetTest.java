@@ -31,13 +31,34 @@ final class LostHostResetTest {
         var otherHost = entry(50_003, "10.0.0.3", 9422, false, 5);
         passRoundsOfMaster();
 
-        assertThat(reset.select(LOST, List.of(data, master, alive, ssh, otherHost)))
-                .containsExactly(data, master);
+        assertThat(round(LOST, List.of(data, master, alive, ssh, otherHost))).containsExactly(data, master);
+    }
+
+    private List<TcpConnections.Entry> round(Set<InetAddress> lost, List<TcpConnections.Entry> entries) {
+        reset.startRound(lost, LOST);
+        return reset.select(entries);
+    }
+
+    @Test
+    void selectsMastersConnectionAfterItsFirstRetransmission() {
+        var retransmitted = entry(9420, "10.0.0.2", 50_000, false, 1);
+        var answered = entry(9420, "10.0.0.2", 50_001, false, 0);
+
+        assertThat(round(LOST, List.of(retransmitted, answered))).containsExactly(retransmitted);
+    }
+
+    @Test
+    void selectsWritesAtOnceIfTheLeaderHasNoConnectionWithTheChunkserver() {
+        var data = entry(50_000, "10.0.0.2", 9422, false, 2);
+
+        reset.startRound(LOST, Set.of());
+
+        assertThat(reset.select(List.of(data))).containsExactly(data);
     }
 
     private void passRoundsOfMaster() {
-        assertThat(reset.select(LOST, List.of())).isEmpty();
-        assertThat(reset.select(LOST, List.of())).isEmpty();
+        assertThat(round(LOST, List.of())).isEmpty();
+        assertThat(round(LOST, List.of())).isEmpty();
     }
 
     @Test
@@ -45,10 +66,10 @@ final class LostHostResetTest {
         var data = entry(50_000, "10.0.0.2", 9422, false, 2);
         var master = entry(9420, "10.0.0.2", 50_000, false, 2);
         for (int loss = 0; loss < 2; loss++) {
-            assertThat(reset.select(LOST, List.of(data, master))).containsExactly(master);
-            assertThat(reset.select(LOST, List.of(data))).isEmpty();
-            assertThat(reset.select(LOST, List.of(data))).containsExactly(data);
-            assertThat(reset.select(Set.of(), List.of())).isEmpty();
+            assertThat(round(LOST, List.of(data, master))).containsExactly(master);
+            assertThat(round(LOST, List.of(data))).isEmpty();
+            assertThat(round(LOST, List.of(data))).containsExactly(data);
+            assertThat(round(Set.of(), List.of())).isEmpty();
         }
     }
 
@@ -57,7 +78,7 @@ final class LostHostResetTest {
         var attempt = List.of(entry(50_000, "10.0.0.2", 9422, true, 0));
         passRoundsOfMaster();
 
-        assertThat(reset.select(LOST, attempt)).isEmpty();
-        assertThat(reset.select(LOST, attempt)).isEqualTo(attempt);
+        assertThat(round(LOST, attempt)).isEmpty();
+        assertThat(round(LOST, attempt)).isEqualTo(attempt);
     }
 }
