@@ -335,11 +335,6 @@ public final class TakeoverEntries implements AutoCloseable {
         locks.useOwnerRecords(records);
     }
 
-    /** See {@link ChunkLockTracker#countAbandoned}. */
-    public long countAbandonedLocks(long sinceVersion, long untilSeconds) {
-        return locks.countAbandoned(sinceVersion, untilSeconds);
-    }
-
     /**
      * Returns the entries to append for a takeover at the given time. Most of them get a timestamp that is not earlier
      * than that of the last entry. The entries about chunks get this host's current time instead, because mfsmaster

@@ -14,11 +14,6 @@ import java.util.Set;
  * @param grant the entry that has locked it
  */
 public record ChunkLock(long chunkId, Cause cause, long inode, long index, long lockedUntilSeconds, Grant grant) {
-    /** Creates a lock whose entry is unknown. */
-    ChunkLock(long chunkId, Cause cause, long inode, long index, long lockedUntilSeconds) {
-        this(chunkId, cause, inode, index, lockedUntilSeconds, Grant.UNKNOWN);
-    }
-
     /**
      * Identifies the entry of a lock for {@link LockOwners}.
      *
@@ -26,7 +21,7 @@ public record ChunkLock(long chunkId, Cause cause, long inode, long index, long 
      * @param owners the possible owners, if they were known when the entry arrived
      */
     public record Grant(long version, int checksum, boolean isRenewal, Optional<Set<Long>> owners) {
-        private static final Grant UNKNOWN = new Grant(0, 0, true, Optional.empty());
+        static final Grant UNKNOWN = new Grant(0, 0, true, Optional.empty());
     }
 
     /** The reason for a chunk lock. Each kind of lock lasts 120 s (chunks.c, LOCKTIMEOUT). */

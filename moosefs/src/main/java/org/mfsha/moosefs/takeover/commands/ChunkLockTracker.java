@@ -127,7 +127,8 @@ public final class ChunkLockTracker implements Tracker {
             operations.load(record, locked);
             if (locked) {
                 long chunkId = record.value("chunk");
-                tracker.add(new ChunkLock(chunkId, ChunkLock.Cause.UNKNOWN, 0, 0, lockedUntil));
+                tracker.add(
+                        new ChunkLock(chunkId, ChunkLock.Cause.UNKNOWN, 0, 0, lockedUntil, ChunkLock.Grant.UNKNOWN));
             }
         });
         if (!chunksRead) {
@@ -243,31 +244,6 @@ public final class ChunkLockTracker implements Tracker {
      */
     public Optional<Set<Long>> ownersOf(ChunkLock lock) {
         return owners.of(lock.grant());
-    }
-
-    /**
-     * Counts the write locks that may belong to a removed session, and that a takeover would therefore release. Without
-     * a record of its owners, that is known only for a lock whose file no session has open.
-     *
-     * @param sinceVersion earlier locks are ignored
-     * @param untilSeconds locks that expire before this time are ignored
-     */
-    public long countAbandoned(long sinceVersion, long untilSeconds) {
-        Set<Long> sessions = openInodes.sessions();
-        return locks.values().stream()
-                .filter(lock -> lock.grant().version() >= sinceVersion && lock.lockedUntilSeconds() >= untilSeconds)
-                .filter(lock -> isAbandoned(lock, sessions))
-                .count();
-    }
-
-    /** Does not use the index of the openers, because each file that is opened would make it visit all others. */
-    private boolean isAbandoned(ChunkLock lock, Set<Long> withFiles) {
-        return hasAllOpenFiles()
-                && (lock.cause() == ChunkLock.Cause.WRITE || lock.cause() == ChunkLock.Cause.SHARED_WRITE)
-                && ownersOf(lock)
-                        .map(sessions -> !sessions.stream().allMatch(owner -> openInodes.isOpen(owner, lock.inode())))
-                        .orElseGet(() ->
-                                withFiles.stream().noneMatch(session -> openInodes.isOpen(session, lock.inode())));
     }
 
     /** Returns the chunks whose writes ended shortly before the given time or have not ended, oldest first. */
@@ -395,7 +371,8 @@ public final class ChunkLockTracker implements Tracker {
             long until = Math.max(
                     locks.pollFirstEntry().getValue().lockedUntilSeconds(),
                     untracked.map(ChunkLock::lockedUntilSeconds).orElse(0L));
-            untracked = Optional.of(new ChunkLock(UNTRACKED_CHUNKS, ChunkLock.Cause.UNKNOWN, 0, 0, until));
+            untracked = Optional.of(
+                    new ChunkLock(UNTRACKED_CHUNKS, ChunkLock.Cause.UNKNOWN, 0, 0, until, ChunkLock.Grant.UNKNOWN));
         }
     }
 
@@ -416,8 +393,8 @@ public final class ChunkLockTracker implements Tracker {
     private void onLengthChanged(long inode, long length) {
         long index = Math.ceilDiv(length, MooseConstants.CHUNK_BYTES);
         markShared(unshared.subSet(
-                new ChunkLock(Long.MIN_VALUE, ChunkLock.Cause.WRITE, inode, index, 0),
-                new ChunkLock(0, ChunkLock.Cause.WRITE, inode, Long.MAX_VALUE, 0)));
+                new ChunkLock(Long.MIN_VALUE, ChunkLock.Cause.WRITE, inode, index, 0, ChunkLock.Grant.UNKNOWN),
+                new ChunkLock(0, ChunkLock.Cause.WRITE, inode, Long.MAX_VALUE, 0, ChunkLock.Grant.UNKNOWN)));
     }
 
     private void removeExpired(long nowSeconds) {

@@ -193,33 +193,4 @@ final class LockOwnersTest {
 
         assertThat(possibleOwners(LostTail.NONE)).containsExactly(1L, 2L, 3L);
     }
-
-    @Test
-    void lockIsAbandonedOnlyWhenARecordedOwnerIsRemoved() throws IOException {
-        log(WRITE, 1L, 2L);
-        log("996|SESDEL(3)");
-        assertThat(planner.countAbandonedLocks(10, NOW)).isZero();
-
-        log("996|SESDEL(1)");
-
-        assertThat(planner.countAbandonedLocks(10, NOW)).isOne();
-        assertThat(planner.countAbandonedLocks(planner.nextVersion() - 2, NOW))
-                .as("a lock of an earlier master")
-                .isZero();
-        assertThat(planner.countAbandonedLocks(10, 995 + 121))
-                .as("an expired lock")
-                .isZero();
-    }
-
-    @Test
-    void lockWithoutARecordIsAbandonedWhenItsLastOpenerIsRemoved() throws IOException {
-        log(WRITE);
-        log("996|SESDEL(1)");
-        log("996|SESDEL(2)");
-        assertThat(planner.countAbandonedLocks(10, NOW)).isZero();
-
-        log("996|SESDEL(3)");
-
-        assertThat(planner.countAbandonedLocks(10, NOW)).isOne();
-    }
 }
