@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Builds and runs the interposer's tests in {@code native/test}, which are written in C. */
 class InterposerTest {
     @ParameterizedTest
-    @ValueSource(strings = {"condition-test", "interposer-test", "clients-test", "loans-test"})
+    @ValueSource(strings = {"condition-test", "interposer-test", "clients-test", "loans-test", "locks-test"})
     void nativeTestPasses(String name, @TempDir Path directory) throws Exception {
         Path output = directory.resolve("output");
         Process make = new ProcessBuilder("make", "-s", "test", "TESTS=" + name)

@@ -16,7 +16,7 @@ import org.mfsha.moosefs.takeover.replay.PlaceholderRemoval;
 import org.mfsha.moosefs.testing.RealMaster;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 
-/** Registers placeholders with a real mfsmaster of MooseFS 4. MooseFS 3 never gets any. */
+/** Registers placeholders with a real mfsmaster of MooseFS 4. */
 final class PlaceholderChunkserverIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -58,6 +58,20 @@ final class PlaceholderChunkserverIT {
             }
 
             assertThat(placeholders(master)).extracting(Chunkserver::endpoint).containsExactly("0.0.0.1:0");
+        }
+    }
+
+    /** mfsmaster logs a report only if it does not know the chunk. */
+    @Test
+    void reportOfDamagedCopiesIsExecutedWhenItReturns() throws Exception {
+        try (RealMaster master = RealMaster.startFresh(home);
+                PlaceholderChunkserver placeholder = register(master, 255, Optional.empty());
+                MasterProbe probe = MasterProbe.connect(master.clients(), TIMEOUT)) {
+            long before = probe.info().metaVersion();
+
+            placeholder.reportDamaged(List.of(30L, 31L));
+
+            assertThat(probe.info().metaVersion()).isEqualTo(before + 2);
         }
     }
 
