@@ -14,6 +14,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.fixture.ClientWorkload;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.fixture.SharedClusterTests;
@@ -179,6 +180,19 @@ class StatusPageLabTest extends SharedClusterTests {
     }
 
     @Test
+    void pauseAfterAHangIncludesItsDetection() throws Exception {
+        open(cluster.lab().host(standby).address());
+
+        long fault = System.nanoTime();
+        cluster.lab().freeze(leader, ProcessSelector.MFSMASTER);
+
+        awaitText("#events li", standby + " became the leader: mfsmaster on " + leader + " exited or hung");
+        assertPauseCoversTheStall(fault);
+        assertThat(cluster.lab().takeoverSince(epoch).orElseThrow().phaseMicros())
+                .containsKey("detection");
+    }
+
+    @Test
     void metricsOfEveryAgentPassPromtoolCheck() throws Exception {
         for (String node : List.of("m1", "m2", "w1")) {
             String address = cluster.lab().host(node).address();
@@ -209,9 +223,12 @@ class StatusPageLabTest extends SharedClusterTests {
         open(Cluster.VIRTUAL_IP);
         awaitText("#source", leader);
 
+        long requested = System.nanoTime();
         cluster.lab().switchover(Optional.of(standby));
 
         awaitText("#leader", standby + " is the leader.");
+        awaitText("#events li", standby + " became the leader: requested switchover");
+        assertPauseCoversTheStall(requested);
         awaitText("#source", standby);
         awaitText("#candidates", "hot standby");
         awaitText("#candidates", cluster.lab().host(standby).address());
