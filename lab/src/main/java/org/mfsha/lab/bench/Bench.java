@@ -107,7 +107,7 @@ public final class Bench implements Callable<Integer> {
         return report() && passed ? 0 : 1;
     }
 
-    /** A third cluster shares the machine in this comparison, so its results are only printed. */
+    /** A further cluster shares the machine in this comparison, so its results are only printed. */
     private int compare(List<Cell> selected, Path baseline) throws IOException, InterruptedException {
         List<Cell> cells =
                 selected.stream().filter(Cells.WITH_BASELINE::contains).toList();

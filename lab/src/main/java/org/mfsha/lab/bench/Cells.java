@@ -20,25 +20,29 @@ final class Cells {
     private static final long MILLION = 1_000_000;
     private static final int LOSSES_PER_TRIAL = 10;
 
-    /** These can run a third cluster with the agents of an earlier commit. */
-    static final List<Cell> WITH_BASELINE = List.of(
-            new Cell("applications-1ms", "applications", 3, 70, Map.of(), (runner, _) -> runner.applications()),
-            new Cell("overhead", "overhead", TRIALS, 50, Map.of(), (runner, _) -> runner.overhead()));
+    private static final Cell APPLICATIONS =
+            new Cell("applications-1ms", "applications", 3, 70, Map.of(), (runner, _) -> runner.applications());
+    private static final Cell OVERHEAD =
+            new Cell("overhead", "overhead", TRIALS, 50, Map.of(), (runner, _) -> runner.overhead());
+    private static final Cell PAUSES =
+            new Cell("pauses", "pauses", PauseTrial.TRIALS, 95, Map.of(), TrialRunner::pauses);
 
-    private static final List<Cell> SHORT = Stream.concat(
-                    WITH_BASELINE.stream(),
-                    Stream.of(
-                            new Cell("site-mfsha", "site", 2, 180, Map.of(), TrialRunner::site),
-                            new Cell(
-                                    "losses-host-loss-synchronous",
-                                    "losses",
-                                    4,
-                                    150,
-                                    Map.of("faults", LOSSES_PER_TRIAL),
-                                    (runner, _) -> runner.losses(LOSSES_PER_TRIAL)),
-                            manyFiles(Tool.MFSHA, TRIALS),
-                            manyFiles(Tool.KEEPALIVED, 3)))
-            .toList();
+    /** These can run a further cluster with the agents of an earlier commit. */
+    static final List<Cell> WITH_BASELINE = List.of(APPLICATIONS, OVERHEAD, PAUSES);
+
+    private static final List<Cell> SHORT = List.of(
+            APPLICATIONS,
+            OVERHEAD,
+            new Cell("site-mfsha", "site", 2, 180, Map.of(), TrialRunner::site),
+            new Cell(
+                    "losses-host-loss-synchronous",
+                    "losses",
+                    4,
+                    150,
+                    Map.of("faults", LOSSES_PER_TRIAL),
+                    (runner, _) -> runner.losses(LOSSES_PER_TRIAL)),
+            manyFiles(Tool.MFSHA, TRIALS),
+            manyFiles(Tool.KEEPALIVED, 3));
 
     private static final List<Cell> WAITS = Stream.of(
                     waits(Tool.MFSHA, 0), waits(Tool.MFSHA, MILLION), waits(Tool.KEEPALIVED, 0))
@@ -46,7 +50,7 @@ final class Cells {
             .toList();
 
     /** Each trial of keepalived needs a new cluster, so its cells with a million files are slow, and come last. */
-    private static final List<Cell> ALL = Stream.of(SHORT, WAITS, waits(Tool.KEEPALIVED, MILLION))
+    private static final List<Cell> ALL = Stream.of(SHORT, WAITS, List.of(PAUSES), waits(Tool.KEEPALIVED, MILLION))
             .flatMap(List::stream)
             .toList();
 

@@ -37,6 +37,7 @@ import picocli.CommandLine.Command;
 public final class TrialRunner extends Experiment {
     private RecoverySeries series;
     private Optional<WaitSeries> waits = Optional.empty();
+    private Optional<PauseTrial> pauses = Optional.empty();
     private Optional<OverheadTrial> overhead = Optional.empty();
     private Optional<ApplicationTrial> applications = Optional.empty();
 
@@ -87,7 +88,15 @@ public final class TrialRunner extends Experiment {
         return waits.get().run(trial);
     }
 
-    /** Returns the built checkout of an earlier commit with which the overhead is compared, if there is one. */
+    /** All trials of a process share their clusters. */
+    Result pauses(int trial) throws IOException, InterruptedException, TimeoutException {
+        if (pauses.isEmpty()) {
+            pauses = Optional.of(PauseTrial.start(this::nextCluster, baseline(), output().resolve("pauses")));
+        }
+        return pauses.get().run(trial);
+    }
+
+    /** Returns the built checkout of an earlier commit with which this one is compared, if there is one. */
     static Optional<Path> baseline() {
         return Optional.ofNullable(System.getenv("MFSHA_BASELINE"))
                 .map(Path::of)

@@ -7,6 +7,7 @@
  * documents from the file.
  *
  * <p>{@code WaitTrial} times every kind of call in one fault, and {@code WaitSeries} runs it for each fault in turn.
+ * {@code PauseTrial} counts the reactions to short pauses of healthy hosts.
  * {@code RecoverySeries} provides and reuses large clusters, and {@code RecoveryTrial} powers their leader off under an
  * open-loop load on cold files. {@code OverheadTrial} compares mfsha's throughput with a plain mfsmaster's, and
  * {@code ApplicationTrial} does the same for programs on a mount. {@code Network} delays the links for the latter,
