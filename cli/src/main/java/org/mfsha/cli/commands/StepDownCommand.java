@@ -17,6 +17,7 @@ import org.mfsha.node.status.Redundancy;
 import org.mfsha.node.status.Risk;
 import org.mfsha.node.status.RiskRule;
 import org.mfsha.node.status.Status;
+import org.mfsha.node.workers.Failures;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -125,10 +126,9 @@ final class StepDownCommand extends AgentCommand {
     /** Polls until this node has the restart permit, and its restart causes no outage that was not accepted. */
     private Clearance awaitClearance(Polling polling, boolean needsRedundancy)
             throws CommandException, InterruptedException {
-        var request = new Api.Restart(Optional.of(outage.isAllowed()));
         int refusals = 0;
         while (true) {
-            Api.PermitDecision permit = agent.request(Api.RESTART_PERMIT, request, PERMIT_REQUEST_TIMEOUT);
+            Api.PermitDecision permit = requestPermit(needsRedundancy);
             if (!permit.granted()) {
                 polling.pause("waiting for a restart permit: " + permit.waitReason());
                 continue;
@@ -152,6 +152,19 @@ final class StepDownCommand extends AgentCommand {
             } else {
                 outage.check(outages);
             }
+        }
+    }
+
+    /** The leader refuses while another node is down. An unattended restart waits for that node instead. */
+    private Api.PermitDecision requestPermit(boolean waitsAtRefusal) throws CommandException {
+        var request = new Api.Restart(Optional.of(outage.isAllowed()));
+        try {
+            return agent.request(Api.RESTART_PERMIT, request, PERMIT_REQUEST_TIMEOUT);
+        } catch (CommandException e) {
+            if (waitsAtRefusal && e.exitStatus() == ExitStatus.FAILED) {
+                return Api.PermitDecision.deferred(Failures.message(e));
+            }
+            throw e;
         }
     }
 

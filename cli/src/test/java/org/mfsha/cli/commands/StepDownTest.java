@@ -258,6 +258,27 @@ final class StepDownTest {
         assertThat(answers.hasNext()).isFalse();
     }
 
+    /** Another host may take longer to reboot than its permit lasts. */
+    @Test
+    void unattendedRestartWaitsWhileLeaderRefusesPermit() throws Exception {
+        Iterator<Boolean> refusals = List.of(true, false).iterator();
+        Status redundant = RiskExamples.with(status(HEALTHY), "redundancy", Map.of("canLoseHost", true, "reason", ""));
+        var operations = new OperationTable()
+                .add(Api.STATUS, (_, _) -> redundant)
+                .add(Api.RESTART_PERMIT, (_, _) -> {
+                    if (refusals.next()) {
+                        throw new OperationException("the quorum would be lost");
+                    }
+                    return PermitDecision.GRANTED;
+                });
+
+        assertThat(stepDown(operations, "--agent-only", "--if-redundant"))
+                .as(err.toString())
+                .isZero();
+
+        assertThat(out.toString()).contains("waiting for a restart permit: the quorum would be lost");
+    }
+
     @Test
     void onlyLeaderDelaysItsRequestForPermit() throws Exception {
         assertThat(stepDown(permitting(() -> status(HEALTHY)), "--agent-only", "--leader-delay", "3600"))
