@@ -48,11 +48,13 @@ SUITES = [
         (
             "scripts/setup --ssh",
             "scripts/setup --ansible",
+            "scripts/setup --browser",
             "scripts/setup --packages",
             # The tests that need Debian testing are skipped if it is unavailable.
             "scripts/moosefs testing || true",
             f"scripts/previous-release {PREVIOUS_RELEASE}",
             "make deb COMPRESSION=none",
+            "make client-deb",
             # Without a JDK that runs with the C library of older systems, only OtherSystemsLabTest fails.
             "packaging/build rpm tar || [ $? = 3 ]",
         ),

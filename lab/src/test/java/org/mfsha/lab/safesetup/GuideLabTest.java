@@ -157,7 +157,7 @@ class GuideLabTest {
     private void addChunkserver(GuideRunner runner) throws Exception {
         GuideDocument page = page("nodes");
         for (Step step : stepsOf(page, "Add a chunkserver")) {
-            run(runner, page, List.of(new Step(step.line(), List.of("m1"), step.command(), step.expectedOutput())));
+            run(runner, page, List.of(step.on("m1")));
         }
         Await.until(
                 "the third chunkserver",

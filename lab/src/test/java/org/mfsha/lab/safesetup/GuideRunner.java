@@ -15,6 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.Parallel;
 
 /** Runs the commands of a {@link GuideDocument} on the hosts, as an operator would. Not thread-safe. */
 final class GuideRunner {
@@ -84,16 +85,21 @@ final class GuideRunner {
      */
     List<String> alarms(String task) throws Exception {
         hosts.awaitSteadyState();
-        List<String> found = new ArrayList<>();
-        for (String host : hosts.names()) {
+        return Parallel.collect(hosts.names(), host -> {
+            String alarms = alarmsOf(host);
+            return alarms.isEmpty() ? List.of() : List.of(host + " after \"" + task + "\":\n" + alarms);
+        });
+    }
+
+    private String alarmsOf(String host) throws IOException {
+        try {
             String alarms = Await.lastValue(
                     RETRY_TIMEOUT, () -> hosts.machine(host).run("bash", "-c", LIST_ALARMS), String::isEmpty);
-            alarms += takeNewErrors(host);
-            if (!alarms.isEmpty()) {
-                found.add(host + " after \"" + task + "\":\n" + alarms);
-            }
+            return alarms + takeNewErrors(host);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while checking " + host, e);
         }
-        return found;
     }
 
     /** Returns the errors that a host has logged since they were last checked. */

@@ -47,7 +47,7 @@ final class GuideTest {
     private static String labTests() throws IOException {
         var sources = new StringBuilder();
         Path directory = ROOT.resolve("lab/src/test/java/org/mfsha/lab/safesetup");
-        try (DirectoryStream<Path> tests = Files.newDirectoryStream(directory, "*LabTest.java")) {
+        try (DirectoryStream<Path> tests = Files.newDirectoryStream(directory, "{*LabTest,Month*}.java")) {
             for (Path test : tests) {
                 sources.append(Files.readString(test));
             }

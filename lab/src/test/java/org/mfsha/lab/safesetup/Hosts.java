@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
@@ -24,8 +25,11 @@ final class Hosts implements AutoCloseable {
     /** The hosts of the quick start, which have all roles. */
     static final List<String> TRIO = List.of("m1", "m2", "m3");
 
-    private static final Map<String, String> ADDRESSES =
-            Map.of("m1", "10.77.0.11", "m2", "10.77.0.12", "m3", "10.77.0.13", "w1", "10.77.0.21");
+    /** A host that is no node. It also has the name {@code backup}. */
+    static final String CLIENT = "c1";
+
+    private static final Map<String, String> ADDRESSES = Map.of(
+            "m1", "10.77.0.11", "m2", "10.77.0.12", "m3", "10.77.0.13", "w1", "10.77.0.21", CLIENT, "10.77.0.31");
     private static final String VIRTUAL_IP = "10.77.0.100";
     private static final String COPY_EXAMPLES =
             "cd /usr/share/doc/moosefs-master/examples && cp mfsmaster.cfg mfsexports.cfg /etc/mfs/";
@@ -52,8 +56,9 @@ final class Hosts implements AutoCloseable {
         this.network = network;
     }
 
+    /** Returns the hosts that get mfsha. */
     List<String> names() {
-        return List.copyOf(machines.keySet());
+        return machines.keySet().stream().filter(name -> !name.equals(CLIENT)).toList();
     }
 
     private List<String> chunkservers() {
@@ -91,7 +96,8 @@ final class Hosts implements AutoCloseable {
 
     private void copyPackage(Path debianPackage) throws IOException, InterruptedException {
         String file = "/root/" + debianPackage.getFileName();
-        for (Machine machine : machines.values()) {
+        for (String name : names()) {
+            Machine machine = machine(name);
             Files.copy(debianPackage, machine.file(file));
             if (!PackageFile.restoreCache(machine)) {
                 machine.run("dpkg", "--install", file);
@@ -116,10 +122,10 @@ final class Hosts implements AutoCloseable {
             network.connect(machine);
         }
         StringBuilder names = new StringBuilder("127.0.0.1 localhost\n" + VIRTUAL_IP + " mfsmaster\n");
-        for (String name : names()) {
-            names.append(ADDRESSES.get(name)).append(' ').append(name).append('\n');
+        for (String name : machines.keySet()) {
+            names.append(ADDRESSES.get(name)).append(' ').append(name).append(name.equals(CLIENT) ? " backup\n" : "\n");
         }
-        for (String name : names()) {
+        for (String name : machines.keySet()) {
             Machine machine = machines.get(name);
             Files.writeString(machine.file("/etc/hosts"), names);
             machine.run("hostname", name);
@@ -173,6 +179,18 @@ final class Hosts implements AutoCloseable {
     void crash(String name) throws IOException, InterruptedException {
         network.isolate(machine(name));
         machine(name).kill();
+    }
+
+    /** Starts an orderly shutdown of these hosts at the same time, as a UPS does, and waits until all are off. */
+    void powerOff(List<String> names) throws IOException, InterruptedException, TimeoutException {
+        // The shutdown may kill the command.
+        List<Callable<Commands.Result>> commands = names.stream()
+                .<Callable<Commands.Result>>map(name -> () -> machine(name).attempt("systemctl", "poweroff"))
+                .toList();
+        Await.allWithin("systemctl poweroff", TIMEOUT, commands);
+        for (String name : names) {
+            machine(name).awaitShutdown();
+        }
     }
 
     /** Waits until a candidate that is rebooting has started its services again. */
@@ -254,7 +272,7 @@ final class Hosts implements AutoCloseable {
         String pid = Long.toString(ProcessHandle.current().pid());
         Path all = Files.createDirectories(Path.of(System.getProperty("mfsha.root"), "build/guide-logs"));
         Path directory = Files.createTempDirectory(all, pid + "-");
-        for (String name : names()) {
+        for (String name : machines.keySet()) {
             String log = machine(name).attempt("journalctl").output();
             Files.writeString(directory.resolve(name + ".log"), log);
         }

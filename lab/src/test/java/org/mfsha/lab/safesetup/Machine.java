@@ -61,9 +61,14 @@ final class Machine implements AutoCloseable {
         Commands.run("kill", "-KILL", initPid);
     }
 
+    /** Returns whether any process of the machine is left. */
+    boolean isRunning() {
+        return Files.exists(Path.of("/proc", initPid));
+    }
+
     /** Waits until all processes of the machine have exited. */
     void awaitShutdown() throws IOException, InterruptedException, TimeoutException {
-        Await.until("the machine to shut down", TIMEOUT, () -> Files.notExists(Path.of("/proc", initPid)));
+        Await.until("the machine to shut down", TIMEOUT, () -> !isRunning());
     }
 
     /** Waits until the machine has shut down, and boots it with its files but without a network. */
@@ -150,10 +155,14 @@ final class Machine implements AutoCloseable {
         return Path.of("/proc", initPid, "root" + path);
     }
 
+    AgentClient agent() {
+        return new AgentClient(file("/var/lib/mfsha/control.sock"));
+    }
+
     /** Returns the status of the machine's agent, or empty if the agent does not reply. */
     Optional<AgentStatus> status() {
         try {
-            return Optional.of(new AgentClient(file("/var/lib/mfsha/control.sock")).status());
+            return Optional.of(agent().status());
         } catch (IOException _) {
             return Optional.empty(); // The agent may still be starting.
         }

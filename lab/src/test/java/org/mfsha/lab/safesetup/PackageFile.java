@@ -28,6 +28,12 @@ final class PackageFile {
                         new IOException("no " + suffix + " package found in " + directory() + ": run `make packages`"));
     }
 
+    /** Returns the package {@code mfsha-client} that {@code make client-deb} built last. */
+    static Path client() throws IOException {
+        return find(directory().resolve("client"), ".deb")
+                .orElseThrow(() -> new IOException("the package for clients is missing: run `make client-deb`"));
+    }
+
     static boolean isBuilt(String suffix) throws IOException {
         return find(directory(), suffix).isPresent();
     }

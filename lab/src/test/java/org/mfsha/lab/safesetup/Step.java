@@ -36,6 +36,11 @@ record Step(int line, List<String> hosts, String command, List<String> expectedO
         return command.startsWith("make ");
     }
 
+    /** Returns this step for another host than the guide's example. */
+    Step on(String host) {
+        return new Step(line, List.of(host), command, expectedOutput);
+    }
+
     /** Returns this step with an expected output in which any text may take the place of the given example. */
     Step withAnyValueFor(String example) {
         List<String> parts = expectedOutput.stream()
