@@ -1,5 +1,6 @@
 package org.mfsha.cli.commands;
 
+import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -13,6 +14,7 @@ import org.mfsha.node.config.Host;
 import org.mfsha.node.control.Api;
 import org.mfsha.node.control.ExitStatus;
 import org.mfsha.node.status.Disruption;
+import org.mfsha.node.status.RecordJson;
 import org.mfsha.node.status.Redundancy;
 import org.mfsha.node.status.Risk;
 import org.mfsha.node.status.RiskRule;
@@ -62,6 +64,16 @@ final class StepDownCommand extends AgentCommand {
                     + "at the same time restart first")
     private int leaderDelaySeconds;
 
+    @Option(names = "--json", description = "print `node`, `switchedOver` and `risks` as JSON")
+    private boolean json;
+
+    /**
+     * The JSON output.
+     *
+     * @param risks what the cluster lacks during the restart
+     */
+    private record Result(String node, boolean switchedOver, List<Risk> risks) {}
+
     /**
      * The status at the time when this node was allowed to restart, and what the cluster lacks during the restart, such
      * as a standby that can take over.
@@ -78,13 +90,15 @@ final class StepDownCommand extends AgentCommand {
         Config config = new ConfigReader().read(agent.configFile());
         requireStartable(config);
         letOthersStart();
-        var polling = new Polling(out(), WAIT_TIMEOUT);
+        var polling = new Polling(progress(), WAIT_TIMEOUT);
         Clearance clearance = awaitClearance(polling, ifRedundant);
-        if (clearance.needsSwitchover()) {
+        boolean switchesOver = clearance.needsSwitchover();
+        if (switchesOver) {
             agent.requireLoginAtOwnAddress();
             var request = new Api.Switchover(Optional.empty(), /* force= */ false, /* dryRun= */ false);
-            out().println(agent.request(Api.SWITCHOVER, request, SWITCHOVER_TIMEOUT)
-                    .message());
+            progress()
+                    .println(agent.request(Api.SWITCHOVER, request, SWITCHOVER_TIMEOUT)
+                            .message());
             // The new leader has to grant the permit again. This node need not become a standby first.
             clearance = awaitClearance(polling, false);
         }
@@ -92,9 +106,15 @@ final class StepDownCommand extends AgentCommand {
             throw new CommandException(ExitStatus.FAILED, "this node has become the leader again: repeat the command");
         }
         List<Risk> risks = clearance.risks();
-        out().println(clearance.status().node() + " can now be restarted"
-                + (risks.isEmpty() ? " safely" : ". Until its agent runs again, " + Risk.describe(risks)));
+        String node = clearance.status().node();
+        String text = node + " can now be restarted"
+                + (risks.isEmpty() ? " safely" : ". Until its agent runs again, " + Risk.describe(risks));
+        out().println(json ? RecordJson.pretty(new Result(node, switchesOver, risks)) : text);
         return ExitStatus.OK;
+    }
+
+    private PrintWriter progress() {
+        return json ? spec.commandLine().getErr() : out();
     }
 
     /** The leader gets no permit while another node asks for one, but it cannot know of a node that has yet to ask. */
@@ -102,7 +122,7 @@ final class StepDownCommand extends AgentCommand {
         if (leaderDelaySeconds > 0) {
             Status status = agent.risks().status();
             if (status.leader().equals(Optional.of(status.node()))) {
-                var polling = new Polling(out(), WAIT_TIMEOUT.plusSeconds(leaderDelaySeconds));
+                var polling = new Polling(progress(), WAIT_TIMEOUT.plusSeconds(leaderDelaySeconds));
                 long start = System.nanoTime();
                 while (Duration.ofNanos(System.nanoTime() - start).toSeconds() < leaderDelaySeconds) {
                     polling.pause(

@@ -38,6 +38,7 @@ import org.mfsha.node.status.PauseStatus;
 import org.mfsha.node.status.RiskExamples;
 import org.mfsha.node.status.Status;
 import org.mfsha.node.status.StatusExamples;
+import org.mfsha.node.status.TestJson;
 import org.mfsha.node.storage.ElectionSettings;
 import org.mfsha.node.storage.ElectionSettingsFile;
 import org.mfsha.node.storage.VoterStateFile;
@@ -295,5 +296,24 @@ final class StepDownTest {
 
         assertThat(stepDown(operations, "--leader-delay", "2")).isEqualTo(ExitStatus.FAILED);
         assertThat(Duration.ofNanos(asked.get() - start)).isGreaterThanOrEqualTo(Duration.ofSeconds(2));
+    }
+
+    @Test
+    void jsonIsTheOnlyOutputAndListsTheRisks() throws Exception {
+        var current = new AtomicReference<>(status("m1 standby hot, m2 standby hot, w1 leader"));
+        Operation<Api.Switchover, Outcome> switchover = (_, _) -> {
+            current.set(status(HEALTHY));
+            return Outcome.of("m1 is the leader in epoch 3");
+        };
+        out.getBuffer().setLength(0);
+
+        assertThat(stepDown(permitting(current::get).add(Api.SWITCHOVER, switchover), "--json"))
+                .as(err.toString())
+                .isZero();
+
+        Map<String, Object> result = TestJson.parseObject(out.toString());
+        assertThat(result).containsEntry("node", "w1").containsEntry("switchedOver", true);
+        assertThat(result.get("risks")).asString().contains("kind=failover");
+        assertThat(err.toString()).contains("m1 is the leader in epoch 3");
     }
 }
