@@ -100,20 +100,20 @@ class FirstMonthLabTest {
 
     @Test
     @Order(11)
+    void siteIsRebuiltWithEveryChangeBeforeTheBackupAfterAllCandidatesAreLost() throws Exception {
+        new MonthBackups(site).loseAllCandidatesAndRebuild();
+    }
+
+    @Test
+    @Order(12)
     void leaderRebootsWithAndWithoutStepDown() throws Exception {
         new MonthSetup(site).rebootLeaders();
     }
 
     @Test
-    @Order(12)
+    @Order(13)
     void lostLeaderIsReplacedAndItsOldDiskCannotVoteAfterAPowerCut() throws Exception {
         new MonthFaults(site).replaceLeaderAndCutPower();
-    }
-
-    @Test
-    @Order(13)
-    void siteIsRebuiltWithEveryChangeBeforeTheBackupAfterAllCandidatesAreLost() throws Exception {
-        new MonthBackups(site).loseAllCandidatesAndRebuild();
     }
 
     @Test

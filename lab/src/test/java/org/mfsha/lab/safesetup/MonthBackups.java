@@ -104,6 +104,7 @@ final class MonthBackups {
     /** The client takes the part of the guide's witness, but has no cluster to leave. */
     private void restore() throws Exception {
         site.shell(CLIENT, "systemctl stop --no-block app");
+        String mount = site.shell(CLIENT, "pgrep --oldest --exact mfsmount");
         site.shell("m1", "rsync -a backup:mfsha-m1/ /root/backup");
         List<Step> steps = GUIDE.section("Restore from a backup").stream()
                 .flatMap(block -> block.steps(Hosts.TRIO).stream())
@@ -112,7 +113,9 @@ final class MonthBackups {
                 .toList();
         for (Step step : steps) {
             site.run(GUIDE, List.of(step));
-            if (step.command().startsWith("mfscli -SCS")) {
+            if (step.command().startsWith("umount")) {
+                site.shell(CLIENT, "kill -KILL " + mount + " || [ ! -e /proc/" + mount + " ]");
+            } else if (step.command().startsWith("mfscli -SCS")) {
                 site.awaitOutput(CLIENT, step.command(), "(?s)(\\s9422\\s.*){3}");
                 assertThat(site.throughNewMount("flock --nonblock app/m1.lock echo free || echo locked"))
                         .as("the lock in the backup, which a later step must release")
