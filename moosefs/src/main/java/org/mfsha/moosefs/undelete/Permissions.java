@@ -1,8 +1,12 @@
 package org.mfsha.moosefs.undelete;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
-import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.wire.Acl;
 
 /**
@@ -19,6 +23,10 @@ record Permissions(long uid, long gid, int mode, Acl acl, boolean ownedByAll) {
     private static final int REMOVE_OTHERS = 8;
     private static final int ALL = 15;
     private static final int STICKY = 01000;
+
+    // For grants(). The bits 4 to 6 are those of further entries with the same ID.
+    private static final int IS_NAMED = 0x08;
+    private static final int IS_OWNER = 0x80;
 
     /** Stands for all users and groups that no permission names. */
     private static final long UNNAMED = -1;
@@ -52,17 +60,8 @@ record Permissions(long uid, long gid, int mode, Acl acl, boolean ownedByAll) {
      * between two inodes: one that the first admits, and one that the second keeps out.
      */
     private static boolean anyUser(List<Permissions> involved, Predicate<User> test) {
-        long[] uids = LongStream.concat(
-                        LongStream.of(UNNAMED),
-                        involved.stream().flatMapToLong(each -> ids(each.uid, each.acl.users())))
-                .filter(uid -> uid != 0)
-                .distinct()
-                .toArray();
-        long[] gids = LongStream.concat(
-                        LongStream.of(UNNAMED),
-                        involved.stream().flatMapToLong(each -> ids(each.gid, each.acl.groups())))
-                .distinct()
-                .toArray();
+        long[] uids = distinctIds(involved, each -> grants(each.uid, each.acl.users()), id -> id != 0);
+        long[] gids = distinctIds(involved, each -> grants(each.gid, each.acl.groups()), _ -> true);
         for (long uid : uids) {
             for (int first = 0; first < gids.length; first++) {
                 for (int second = first; second < gids.length; second++) {
@@ -75,8 +74,28 @@ record Permissions(long uid, long gid, int mode, Acl acl, boolean ownedByAll) {
         return false;
     }
 
-    private static LongStream ids(long owner, List<Acl.Named> named) {
-        return LongStream.concat(LongStream.of(owner), named.stream().mapToLong(Acl.Named::id));
+    /**
+     * Returns one of each kind of user or group that the inodes treat alike. Any user can create an ACL with thousands
+     * of entries, but there are only about a hundred kinds.
+     */
+    private static long[] distinctIds(
+            List<Permissions> involved, Function<Permissions, Map<Long, Integer>> grantsOf, LongPredicate isTested) {
+        List<Map<Long, Integer>> grants = involved.stream().map(grantsOf).toList();
+        Map<List<Integer>, Long> byKind = new HashMap<>();
+        Stream.concat(Stream.of(UNNAMED), grants.stream().flatMap(each -> each.keySet().stream()))
+                .filter(isTested::test)
+                .forEach(id -> byKind.putIfAbsent(
+                        grants.stream().map(each -> each.getOrDefault(id, 0)).toList(), id));
+        return byKind.values().stream().mapToLong(Long::longValue).toArray();
+    }
+
+    /** Returns a number for each named user or group, which is equal for two of them only if their grants are. */
+    private static Map<Long, Integer> grants(long owner, List<Acl.Named> named) {
+        Map<Long, Integer> grants = new HashMap<>();
+        named.forEach(entry -> grants.merge(
+                entry.id(), IS_NAMED | (entry.permissions() & 7), (first, next) -> first | (next & 7) << 4));
+        grants.merge(owner, IS_OWNER, Integer::sum);
+        return grants;
     }
 
     private boolean canSearch(User user) {

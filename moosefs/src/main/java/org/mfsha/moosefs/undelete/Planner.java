@@ -15,6 +15,9 @@ import org.mfsha.moosefs.wire.Inode;
 
 /** Decides what becomes of each removed entry. An instance serves one call. */
 final class Planner {
+    /** No inode has this number. */
+    private static final long NO_DIRECTORY = 0;
+
     private final PastTree tree;
     private final TreeReplay replay;
     private final Present present;
@@ -105,7 +108,8 @@ final class Planner {
     private Step step(Step directory, String name, PastEntry entry) {
         PastInode past = entry.inode;
         var step = new Step(directory, name, past);
-        Inode found = directory.inode == null ? null : present.entries().get(new Place(directory.inode.number(), name));
+        var place = new Place(directory.inode == null ? NO_DIRECTORY : directory.inode.number(), name);
+        Inode found = present.entries().get(place);
         if (past.type == Inode.Type.UNKNOWN) {
             return step.planned(Action.NONE, Outcome.ARRIVED_LATE);
         }
@@ -115,9 +119,10 @@ final class Planner {
             }
             return step.planned(Action.CREATE, Outcome.FROM_ARCHIVE);
         }
-        if (replay.isUnfinished(found, past)) {
+        if (replay.isUnfinished(found, place, past)) {
             step.inode = found;
-            return holders.putIfAbsent(past, step) == null ? build(step, Action.RESUME) : step;
+            holders.putIfAbsent(past, step);
+            return build(step, Action.RESUME);
         }
         if (past.isDirectory() && found.type() == Inode.Type.DIRECTORY) {
             if (past.guards().stream().anyMatch(permissionsOf(found)::admitsMoreThan)) {
@@ -131,8 +136,12 @@ final class Planner {
         return step;
     }
 
-    /** Returns whether an inode is the past one, or the result of its restoration. */
+    /** Returns whether an inode is the past one, or the result of its restoration under this name or another. */
     private boolean isRestored(Inode found, PastInode past) {
+        Step holder = holders.get(past);
+        if (holder != null && holder.inode != null && holder.inode.number() == found.number()) {
+            return true;
+        }
         Optional<Inode> survivor = survivor(past);
         if (survivor.isEmpty()) {
             return replay.isBuilt(found, past) && resembles(found, past);
@@ -153,7 +162,7 @@ final class Planner {
     private Optional<Inode> survivor(PastInode past) {
         return Optional.ofNullable(present.pastInodes().get(past.number))
                 .filter(inode -> !past.reused && !past.isDirectory() && inode.type() == past.type)
-                .filter(inode -> !replay.mayBeReused(past) || resembles(inode, past));
+                .filter(inode -> !replay.mayBeReused(inode, past) || resembles(inode, past));
     }
 
     /** Plans a missing name of anything but a directory. The names that exist are known by now. */

@@ -67,15 +67,17 @@ final class Survey {
             int depth = ancestors.size();
             if (depth == destination.depth()
                     || inode.type() != Inode.Type.DIRECTORY
-                    || (inPlace && replay.isUnfinished(inode, tree.path.get(depth).directory))) {
+                    || (inPlace
+                            && depth > 0
+                            && replay.isUnfinished(
+                                    inode, placeBelow(ancestors, destination), tree.path.get(depth).directory))) {
                 break;
             }
             ancestors.add(inode);
         }
         int depth = ancestors.size() - 1;
         PastEntry top = inPlace ? tree.path.get(depth) : tree.path.getLast();
-        var place = new Place(ancestors.getLast().number(), destination.names().get(depth));
-        Map<Place, Inode> entries = entries(new Target(top, place));
+        Map<Place, Inode> entries = entries(new Target(top, placeBelow(ancestors, destination)));
         List<Inode> directories = new ArrayList<>(ancestors);
         entries.values().stream()
                 .filter(inode -> inode.type() == Inode.Type.DIRECTORY)
@@ -86,6 +88,11 @@ final class Survey {
                 permissions(directories),
                 pastInodes(top),
                 session.master().major() > 3);
+    }
+
+    /** Returns the place of the name in a path that follows its leading directories, which start with the root. */
+    private static Place placeBelow(List<Inode> ancestors, TreePath path) {
+        return new Place(ancestors.getLast().number(), path.names().get(ancestors.size() - 1));
     }
 
     private Map<Place, Inode> entries(Target top) throws IOException {

@@ -2,10 +2,8 @@ package org.mfsha.moosefs.undelete;
 
 import java.io.IOException;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogOperation;
 import org.mfsha.moosefs.files.MetadataException;
@@ -30,6 +28,9 @@ final class TreeReplay {
     /** The flags that a new inode inherits: noowner, noattrcache, noentrycache and nodatacache. */
     private static final int INHERITED_FLAGS = 0x0f;
 
+    /** The lowest value of INODE_REUSE_DELAY (filesystem.c, fs_reload). */
+    private static final long MIN_REUSE_DELAY_SECONDS = 300;
+
     private final PastTree tree;
     private final long lastVersion;
     private final boolean includesNewNames;
@@ -37,9 +38,13 @@ final class TreeReplay {
     /** The inodes that a restoration may have created, with their targets if they are symbolic links. */
     private final Map<Long, String> built = new HashMap<>();
 
-    /** Those of them that have been neither changed nor moved since. */
-    private final Set<Long> unfinished = new HashSet<>();
+    /** Those of them whose attributes have not been set since, with the places at which they were created. */
+    private final Map<Long, Place> unfinished = new HashMap<>();
 
+    /** For the files among these, the inode whose chunks they have received. */
+    private final Map<Long, Long> sources = new HashMap<>();
+
+    private long lastSeconds;
     private long freedUntilSeconds;
     private long reusableBySnapshotUntilSeconds;
 
@@ -63,18 +68,28 @@ final class TreeReplay {
         return present.type() == past.type && past.target.equals(built.get(present.number()));
     }
 
-    /** Returns whether that attempt was interrupted before it finished the inode. */
-    boolean isUnfinished(Inode present, PastInode past) {
-        return isBuilt(present, past) && unfinished.contains(present.number());
+    /**
+     * Returns whether that attempt was interrupted before it finished the inode. The place must be the one at which it
+     * was created. Otherwise a user could get another's unfinished file, by giving it the name of an own removed one.
+     */
+    boolean isUnfinished(Inode present, Place place, PastInode past) {
+        return isBuilt(present, past)
+                && place.equals(unfinished.get(present.number()))
+                && sources.getOrDefault(present.number(), past.number) == past.number;
     }
 
-    /** Returns whether a snapshot, whose entry does not list its inodes, may have received the number of an inode. */
-    boolean mayBeReused(PastInode inode) {
-        return inode.removedSeconds <= reusableBySnapshotUntilSeconds;
+    /**
+     * Returns whether an inode may have received the number of a past one, although no entry shows that. The entry of a
+     * snapshot does not list its inodes, and the file system has changed since the last entry was read.
+     */
+    boolean mayBeReused(Inode present, PastInode past) {
+        return past.removedSeconds <= reusableBySnapshotUntilSeconds
+                || present.ctime() >= Math.max(lastSeconds, past.removedSeconds + MIN_REUSE_DELAY_SECONDS);
     }
 
     /** Applies the next entry. */
     void apply(ChangelogEntry entry) throws IOException {
+        lastSeconds = entry.seconds().orElse(lastSeconds);
         if (entry.operation().isEmpty()) {
             return;
         }
@@ -84,6 +99,12 @@ final class TreeReplay {
             case UNLINK -> unlink(ParsedEntry.parse(entry));
             case MOVE -> move(ParsedEntry.parse(entry));
             case ATTR, SETACL, SETXATTR, LENGTH, AMTIME -> change(ParsedEntry.parse(entry));
+            case APPEND -> {
+                ParsedEntry parsed = ParsedEntry.parse(entry);
+                if (unfinished.containsKey(parsed.number(0))) {
+                    sources.put(parsed.number(0), parsed.number(1));
+                }
+            }
             case FREEINODES -> {
                 ParsedEntry parsed = ParsedEntry.parse(entry);
                 long delay = parsed.arguments().isEmpty() ? 0 : parsed.number(0);
@@ -110,14 +131,15 @@ final class TreeReplay {
         long number = entry.numericResult();
         tree.reuse(number);
         built.remove(number);
+        sources.remove(number);
+        Place place = place(entry, 0);
         boolean isSymlink = entry.operation() == ChangelogOperation.SYMLINK;
         String target = isSymlink ? EscapedName.exact(entry.arguments().get(2)) : "";
         if (isSymlink ? entry.number(3) == 0 : createsUnfinished(entry)) { // A link has no mode that could mark it.
-            tree.reserve(128L + target.length());
+            tree.reserve(256L + target.length() + place.name().length());
             built.put(number, target);
-            unfinished.add(number);
+            unfinished.put(number, place);
         }
-        Place place = place(entry, 0);
         Optional<PastInode> directory = growing(entry, place);
         if (directory.isPresent()) {
             PastInode inode = tree.add(directory.get(), place.name(), number).inode;
@@ -179,7 +201,6 @@ final class TreeReplay {
     }
 
     private void move(ParsedEntry entry) throws IOException {
-        unfinished.remove(entry.numericResult());
         if (entry.version() > lastVersion) {
             return;
         }
@@ -230,6 +251,7 @@ final class TreeReplay {
     private void change(ParsedEntry entry) throws IOException {
         if (entry.operation() == ChangelogOperation.ATTR) {
             unfinished.remove(entry.number(0));
+            sources.remove(entry.number(0));
         }
         PastInode inode = tree.inode(entry.number(0));
         if (inode == null || entry.version() > lastVersion || (inode.names == 0 && inode.entry != null)) {

@@ -24,7 +24,8 @@
  * <p><b>Everything is created closed.</b> A new inode belongs to root, and has the mode 1000 in octal, which admits
  * no other user. One last request sets its owner, mode and times together. A directory gets it after all its entries.
  *
- * <p><b>The changelog is the journal.</b> An inode that was created with that mode, and has been neither finished nor
- * moved since, is left from an interrupted run. The next run continues with it. Nothing else that exists is changed.
+ * <p><b>The changelog is the journal.</b> An inode that was created with that mode under the same name, and has not
+ * been finished since, is left from an interrupted run. The next run continues with it. Nothing else that exists is
+ * changed.
  */
 package org.mfsha.moosefs.undelete;

@@ -5,12 +5,22 @@ package org.mfsha.moosefs.wire;
  *
  * @param mode the twelve bits that {@code chmod} sets
  * @param mtime in seconds since 1970
+ * @param ctime the time of the last change of the inode, in seconds since 1970
  * @param links the number of names; 0 for a file that is in the trash, or that is deleted but still open
  * @param length the size in bytes; meaningful only for a regular file
  * @param extended whether the inode has an ACL or an extended attribute
  */
 public record Inode(
-        long number, Type type, int mode, long uid, long gid, long mtime, long links, long length, boolean extended) {
+        long number,
+        Type type,
+        int mode,
+        long uid,
+        long gid,
+        long mtime,
+        long ctime,
+        long links,
+        long length,
+        boolean extended) {
     /** The number of the root directory. */
     public static final long ROOT = 1;
 

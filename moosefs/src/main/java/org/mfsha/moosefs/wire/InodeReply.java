@@ -69,9 +69,9 @@ public final class InodeReply {
         long gid = in.u32();
         in.skip(4); // atime
         long mtime = in.u32();
-        in.skip(4); // ctime
+        long ctime = in.u32();
         return new Inode(
-                number, Inode.Type.of(mode >> 12), mode & 07777, uid, gid, mtime, in.u32(), in.i64(), extended);
+                number, Inode.Type.of(mode >> 12), mode & 07777, uid, gid, mtime, ctime, in.u32(), in.i64(), extended);
     }
 
     /** Returns the ACL, or {@link Acl#NONE}. */

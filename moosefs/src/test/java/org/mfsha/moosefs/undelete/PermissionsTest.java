@@ -3,6 +3,7 @@ package org.mfsha.moosefs.undelete;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -51,6 +52,19 @@ class PermissionsTest {
         assertThat(home.isBypassedBy(List.of(open, of("0:0 700")), of("5:5 644")))
                 .isFalse();
         assertThat(home.isBypassedBy(List.of(open), of("5:5 600"))).isFalse();
+    }
+
+    /** A user can create such an ACL. Testing each of its users with each pair of its groups would take years. */
+    @Test
+    void findsTheOnlyDifferenceBetweenTheLargestAcls() {
+        List<Acl.Named> named = LongStream.range(100, 4_100)
+                .mapToObj(id -> new Acl.Named(id, 5))
+                .toList();
+        var all = new Permissions(5, 5, 0750, new Acl(7, 0, 0, 7, named, named), false);
+        var fewer = new Permissions(5, 5, 0750, new Acl(7, 0, 0, 7, named, named.subList(0, 3_999)), false);
+
+        assertThat(fewer.admitsMoreThan(all)).isFalse();
+        assertThat(all.admitsMoreThan(fewer)).isTrue();
     }
 
     private static Permissions of(String text) {

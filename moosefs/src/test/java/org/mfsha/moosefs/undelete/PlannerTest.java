@@ -71,17 +71,58 @@ class PlannerTest {
         assertThat(plan(file(2, 0644, 5)).outcome).isEqualTo(Outcome.NAME_IN_USE);
     }
 
+    @Test
+    void unfinishedFileIsNotContinuedUnderANameThatAUserHasGivenIt() throws IOException {
+        log("2000|CREATE(1,secret,1,512,0,0,0,0):8");
+        entries.put(new Place(Inode.ROOT, "f"), file(8, 01000, 0));
+        assertThat(plan(file(2, 0644, 5)).outcome)
+                .as("after the end of the history")
+                .isEqualTo(Outcome.NAME_IN_USE);
+
+        log("2001|LINK(8,1,f)");
+
+        assertThat(plan(file(2, 0644, 5)).outcome).isEqualTo(Outcome.NAME_IN_USE);
+    }
+
+    @Test
+    void unfinishedFileWithTheChunksOfAnotherIsNotContinued() throws IOException {
+        log("2000|CREATE(1,f,1,512,0,0,0,0):7");
+        log("2000|APPEND(7,3,0,0)");
+        entries.put(new Place(Inode.ROOT, "f"), new Inode(7, Inode.Type.FILE, 01000, 0, 0, 2000, 2000, 1, 5, false));
+        assertThat(plan(file(2, 0644, 5)).outcome).isEqualTo(Outcome.NAME_IN_USE);
+
+        log("2001|CREATE(1,f,1,512,0,0,0,0):8");
+        log("2001|APPEND(8,2,0,0)");
+        entries.put(new Place(Inode.ROOT, "f"), file(8, 01000, 5));
+
+        assertThat(plan(file(2, 0644, 5)).action).isEqualTo(Action.RESUME);
+    }
+
+    @Test
+    void fileThatMayBeNewerThanTheHistoryRequiresTheSameAttributes() throws IOException {
+        assertThat(plan(linkedFile(1000)).action).as("too early for a reuse").isEqualTo(Action.LINK);
+        log("90000|ACCESS(1)");
+
+        assertThat(plan(linkedFile(89_999)).action).isEqualTo(Action.LINK);
+        assertThat(plan(linkedFile(90_000)).outcome).isEqualTo(Outcome.PURGED);
+    }
+
+    /** Returns a file with the number of the removed one, but with another owner. */
+    private static Inode linkedFile(long ctime) {
+        return new Inode(2, Inode.Type.FILE, 0644, 9, 0, 0, ctime, 1, 5, false);
+    }
+
     private void log(String text) throws IOException {
         replay.apply(new ChangelogEntry(version++, text));
     }
 
     private static Inode file(long number, int mode, long length) {
-        return new Inode(number, Inode.Type.FILE, mode, 0, 0, 0, 0, length, false);
+        return new Inode(number, Inode.Type.FILE, mode, 0, 0, 0, 0, 0, length, false);
     }
 
     private Step plan(Inode inTrash) throws IOException {
         var present = new Present(
-                List.of(new Inode(Inode.ROOT, Inode.Type.DIRECTORY, 0, 0, 0, 0, 2, 0, false)),
+                List.of(new Inode(Inode.ROOT, Inode.Type.DIRECTORY, 0, 0, 0, 0, 0, 2, 0, false)),
                 entries,
                 Map.of(Inode.ROOT, new Permissions(0, 0, 0, Acl.NONE, false)),
                 Map.of(inTrash.number(), inTrash),

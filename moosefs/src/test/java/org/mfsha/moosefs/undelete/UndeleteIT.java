@@ -7,9 +7,11 @@ import static org.mfsha.moosefs.undelete.UndeleteFixture.request;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -257,5 +259,22 @@ class UndeleteIT {
 
         assertThatThrownBy(() -> site.plan(new Undelete.Request(top, top, Optional.empty(), 20_000)))
                 .hasMessageContaining("undelete its subdirectories one at a time");
+    }
+
+    @Test
+    void reportsEachStageAndTheShareOfTheEntries() throws Exception {
+        site.shell("mkdir top; touch top/{1..3}; rm -r top");
+        Set<String> reports = new LinkedHashSet<>();
+        Undelete.Listener listener =
+                (stage, done, total) -> reports.add(stage.startsWith("restoring") ? done + " of " + total : stage);
+
+        try (RootSession session = site.session(site.master.clients())) {
+            Undelete.plan(session, site.history(), request("top", "top", Optional.empty()), listener)
+                    .execute(session, listener);
+        }
+
+        assertThat(reports)
+                .startsWith("searching the changelog")
+                .containsSubsequence("comparing with the file system", "0 of 4", "3 of 4", "opening the directories");
     }
 }
