@@ -15,8 +15,8 @@
   <description>The commands</description>
 
   <properties>
-    <mfsha.coverage.lines>0.65</mfsha.coverage.lines>
-    <mfsha.coverage.branches>0.57</mfsha.coverage.branches>
+    <mfsha.coverage.lines>0.71</mfsha.coverage.lines>
+    <mfsha.coverage.branches>0.64</mfsha.coverage.branches>
   </properties>
 
   <dependencies>

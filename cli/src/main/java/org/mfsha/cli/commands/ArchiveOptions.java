@@ -11,6 +11,7 @@ import org.mfsha.node.archive.Catalogue;
 import org.mfsha.node.config.ConfigException;
 import org.mfsha.node.config.ConfigReader;
 import org.mfsha.node.config.MasterFiles;
+import org.mfsha.node.config.Node;
 import org.mfsha.node.control.ExitStatus;
 import org.mfsha.node.storage.DataFormat;
 import picocli.CommandLine.Option;
@@ -60,15 +61,31 @@ final class ArchiveOptions {
         }
     }
 
+    /** Returns this node's DATA_PATH, and fails on a witness. */
+    Path nodeDataPath() throws CommandException {
+        Optional<Node> self;
+        try {
+            self = new ConfigReader().readSelf(configFile);
+        } catch (ConfigException e) {
+            throw new CommandException(ExitStatus.CONFIGURATION, e);
+        }
+        if (self.isPresent() && !self.get().kind().hasReplica()) {
+            throw new CommandException(
+                    ExitStatus.FAILED,
+                    self.get().name() + " is a witness, which stores no metadata; run this command on a candidate");
+        }
+        return masterFiles().dataPath();
+    }
+
     /**
      * Opens the catalogue and runs the action. The agent does not delete archived files while the action is running.
      */
     <T> T withCatalogue(CatalogueAction<T> action) throws CommandException {
-        Path data = masterFiles().dataPath();
         try {
             if (from.isPresent()) {
                 return action.apply(Catalogue.ofCopy(from.get()));
             }
+            Path data = nodeDataPath();
             if (!Files.isDirectory(data)) {
                 throw new IOException("directory " + data + " does not exist; check DATA_PATH, or use --from");
             }

@@ -2,7 +2,6 @@ package org.mfsha.cli.commands;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -23,7 +22,7 @@ import org.mfsha.node.config.ConfigException;
 import org.mfsha.node.config.ConfigReader;
 import org.mfsha.node.config.Key;
 import org.mfsha.node.config.MasterFiles;
-import org.mfsha.node.control.Api;
+import org.mfsha.node.config.Node;
 import org.mfsha.node.control.ExitStatus;
 import org.mfsha.node.status.BackupStatus;
 import org.mfsha.node.status.RecordJson;
@@ -81,6 +80,7 @@ final class BackupCommand extends AgentCommand {
         MasterFiles master = reader.readMasterFiles(agent.configFile());
         long keepDays = reader.readValue(agent.configFile(), Key.ARCHIVE_KEEP_DAYS);
         long maxBytes = reader.readValue(agent.configFile(), Key.ARCHIVE_MAX_SIZE);
+        String node = reader.readSelf(agent.configFile()).map(Node::name).orElse("");
         Instant start = Instant.now();
         Result result;
         try (ProgressBar _ = ProgressBar.start(spec.commandLine(), progress::format)) {
@@ -92,7 +92,7 @@ final class BackupCommand extends AgentCommand {
             });
         }
         if (result.current()) {
-            record(result, start, master.dataPath());
+            record(result, node, start, master.dataPath());
         }
         out().println(json ? RecordJson.pretty(result) : describe(result));
         return result.current() ? ExitStatus.OK : ExitStatus.WARNINGS;
@@ -149,9 +149,7 @@ final class BackupCommand extends AgentCommand {
                 List.copyOf(warnings));
     }
 
-    private void record(Result result, Instant start, Path dataPath) throws CommandException {
-        String node =
-                agent.request(Api.STATUS, Api.EMPTY, Duration.ofSeconds(10)).node();
+    private static void record(Result result, String node, Instant start, Path dataPath) throws CommandException {
         try {
             new BackupStatus(node, start, result.version(), result.directory()).write(dataPath);
         } catch (IOException e) {

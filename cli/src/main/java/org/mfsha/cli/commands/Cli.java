@@ -1,6 +1,7 @@
 package org.mfsha.cli.commands;
 
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
@@ -33,7 +34,8 @@ import picocli.CommandLine.Command;
             "7:verify only: no comparison was possible at this time",
             "8:archive verify only: an archived file is corrupt",
             "9:doctor: warnings were found; backup: it may lack the latest changes",
-            "10:doctor only: critical problems were found"
+            "10:doctor only: critical problems were found",
+            "11:run only: this release cannot read the format of DATA_PATH"
         },
         // These are not subcommands: bin/mfsha passes them to a native program (native/hook-client) that needs no JVM.
         footer = {
@@ -84,6 +86,8 @@ public final class Cli {
                 .toList();
         // Register only the requested subcommand, because building picocli's model of all of them slows down startup.
         CommandLine commandLine = commandLine(selected.isEmpty() ? commands : selected)
+                .setExpandAtFiles(false) // The name of a file can start with @.
+                .registerConverter(Path.class, Cli::toPath)
                 .setOut(out)
                 .setErr(err)
                 .setExecutionExceptionHandler((e, command, _) -> reportFailure(e, command));
@@ -95,6 +99,14 @@ public final class Cli {
         out.flush();
         err.flush();
         return status;
+    }
+
+    /** Java has replaced each invalid byte with U+FFFD, so the path would name another file. */
+    private static Path toPath(String argument) {
+        if (argument.contains("\ufffd")) {
+            throw new CommandLine.TypeConversionException("the path is not valid UTF-8");
+        }
+        return Path.of(argument);
     }
 
     static String versionText() {

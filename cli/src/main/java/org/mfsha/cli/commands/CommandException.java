@@ -1,6 +1,7 @@
 package org.mfsha.cli.commands;
 
 import java.io.Serial;
+import org.mfsha.node.workers.Failures;
 
 /**
  * Thrown when a command fails. The message is printed to standard error, and the process exits with the given status.
@@ -12,7 +13,7 @@ final class CommandException extends Exception {
     private final int exitStatus;
 
     CommandException(int exitStatus, Throwable cause) {
-        super(cause.getMessage(), cause);
+        super(Failures.message(cause), cause);
         this.exitStatus = exitStatus;
     }
 

@@ -87,7 +87,7 @@ final class CurrentHistory {
      * @throws CommandException if this node has no metadata or a newer format, or if the reader fails
      */
     static <T> T read(AgentOptions agent, Reader<T> reader) throws CommandException {
-        Path dataPath = ArchiveOptions.ofNode(agent.configFile()).masterFiles().dataPath();
+        Path dataPath = ArchiveOptions.ofNode(agent.configFile()).nodeDataPath();
         try {
             return new CurrentHistory(() -> leaderPosition(agent), dataPath, CATCH_UP_TIMEOUT).read(reader);
         } catch (IOException | DateTimeException e) {
@@ -101,7 +101,7 @@ final class CurrentHistory {
     <T> T read(Reader<T> reader) throws IOException, InterruptedException {
         DataFormat.requireReadableNode(dataPath);
         if (Files.notExists(dataPath.resolve("replicas"))) {
-            throw new IOException(dataPath + " has no metadata; run the command on a host that can run the master");
+            throw new IOException(dataPath + " has no metadata yet; run the command on another candidate");
         }
         try (Closeable _ = new Archive(dataPath.resolve("archive")).lockShared()) {
             for (int attempt = 1; ; attempt++) {

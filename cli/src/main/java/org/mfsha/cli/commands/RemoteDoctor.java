@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import org.mfsha.linux.Processes;
+import org.mfsha.moosefs.files.BoundedInput;
 import org.mfsha.node.control.ExitStatus;
 import org.mfsha.node.workers.Failures;
 import org.mfsha.node.workers.Workers;
@@ -25,6 +26,8 @@ import org.mfsha.node.workers.Workers;
 record RemoteDoctor(String program, String user) {
     /** Includes the time in which the operator enters a password. */
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+    private static final int MAX_BYTES = 16 * BoundedInput.MIB;
 
     /** The exit status and the standard output of a doctor that has examined its host. */
     record Report(int exitStatus, String output) {}
@@ -45,7 +48,8 @@ record RemoteDoctor(String program, String user) {
                         .redirectError(ProcessBuilder.Redirect.INHERIT));
         // A report can be larger than a pipe, and a pipe has no timeout.
         var reading = new FutureTask<>(() -> {
-            String output = new String(ssh.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            String output = new String(
+                    BoundedInput.read(ssh.getInputStream(), "the report", MAX_BYTES), StandardCharsets.UTF_8);
             return new Report(ssh.waitFor(), output);
         });
         Workers.start("ssh-doctor", reading::run);

@@ -1,14 +1,17 @@
 package org.mfsha.cli.commands;
 
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 import org.mfsha.cli.text.ProgressBar;
 import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.Printable;
 import org.mfsha.node.archive.Catalogue;
 import org.mfsha.node.archive.Restorer;
-import org.mfsha.node.archive.Timeline;
 import org.mfsha.node.config.MasterFiles;
 import org.mfsha.node.control.ExitStatus;
+import org.mfsha.node.status.RecordJson;
 import org.mfsha.node.storage.progress.Progress;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -47,32 +50,37 @@ final class RestoreCommand extends BaseCommand {
                     + " its parents")
     private Path into;
 
+    @Option(names = "--json", description = "print `file` and `version` as JSON")
+    private boolean json;
+
+    private record Result(String file, long version) {}
+
     @Override
     public Integer call() throws CommandException {
         MasterFiles master = archiveOptions.masterFiles();
-        return archiveOptions.withCatalogue(catalogue -> restore(catalogue, master));
-    }
-
-    private int restore(Catalogue catalogue, MasterFiles master) throws IOException, InterruptedException {
-        catalogue.notes().forEach(note -> spec.commandLine().getErr().println("mfsha restore: note: " + note));
-        spec.commandLine().getErr().flush();
-        var progress = new Progress();
-        try (ProgressBar progressBar = ProgressBar.start(spec.commandLine(), progress::format)) {
-            Timeline timeline = epochOption.timelineOf(catalogue);
-            printNextSteps(
-                    new Restorer(master, progressBar::println, progress)
-                            .skipping(options.skipped())
-                            .restore(timeline, options.target(progressBar::println), into),
-                    progressBar);
-        }
+        MetadataFile restored = archiveOptions.withCatalogue(catalogue -> restore(catalogue, master));
+        var result = new Result(restored.path().toString(), restored.version());
+        out().println(json ? RecordJson.pretty(result) : Printable.lines(describe(result)));
         return ExitStatus.OK;
     }
 
-    private static void printNextSteps(MetadataFile restored, ProgressBar progressBar) {
-        progressBar.println("""
+    private MetadataFile restore(Catalogue catalogue, MasterFiles master) throws IOException, InterruptedException {
+        PrintWriter err = spec.commandLine().getErr();
+        catalogue.notes().forEach(note -> err.println("mfsha restore: note: " + note));
+        var progress = new Progress();
+        try (ProgressBar progressBar = ProgressBar.start(spec.commandLine(), progress::format)) {
+            Consumer<String> output = json ? line -> err.println(Printable.lines(line)) : progressBar::println;
+            return new Restorer(master, output, progress)
+                    .skipping(options.skipped())
+                    .restore(epochOption.timelineOf(catalogue), options.target(output), into);
+        }
+    }
+
+    private static String describe(Result result) {
+        return """
 
                 Restored and verified %s, version %s.
                 The restored metadata is not in use. To return the cluster to this state, use `mfsha \
-                rollback`.""".formatted(restored.path(), restored.version()));
+                rollback`.""".formatted(result.file(), result.version());
     }
 }

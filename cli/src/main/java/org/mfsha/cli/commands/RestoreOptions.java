@@ -51,7 +51,7 @@ final class RestoreOptions {
     }
 
     /** Returns the selected version, which reports to the output how a time was resolved. */
-    Restorer.RestoreTarget target(Consumer<String> output) throws IOException {
+    Restorer.RestoreTarget target(Consumer<String> output) {
         if (restorePoint.latest) {
             return timeline -> latest(timeline, output);
         }
@@ -64,10 +64,7 @@ final class RestoreOptions {
             return _ -> version;
         }
         ZoneId zone = ZoneId.systemDefault();
-        long seconds = Timestamps.parse(restorePoint.at.orElseThrow(), zone);
-        if (seconds > System.currentTimeMillis() / 1000) {
-            throw new IOException(restorePoint.at.orElseThrow() + " is in the future");
-        }
+        long seconds = Timestamps.parsePast(restorePoint.at.orElseThrow());
         return timeline -> {
             long version = timeline.versionAt(seconds);
             output.accept(

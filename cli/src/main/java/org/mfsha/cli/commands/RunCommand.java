@@ -1,9 +1,12 @@
 package org.mfsha.cli.commands;
 
+import java.io.IOException;
 import java.util.function.ToIntFunction;
 import org.mfsha.node.config.Config;
 import org.mfsha.node.config.ConfigException;
 import org.mfsha.node.config.ConfigReader;
+import org.mfsha.node.control.ExitStatus;
+import org.mfsha.node.storage.DataFormat;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -21,8 +24,13 @@ final class RunCommand extends BaseCommand {
     }
 
     @Override
-    public Integer call() throws CommandException, ConfigException {
+    public Integer call() throws CommandException, ConfigException, IOException {
         Config config = new ConfigReader().read(agentOptions.configFile());
+        try {
+            DataFormat.requireReadableNode(config.local().dataPath());
+        } catch (DataFormat.UnsupportedException e) {
+            throw new CommandException(ExitStatus.UNSUPPORTED_FORMAT, e);
+        }
         config.warnings().forEach(warning -> spec.commandLine().getErr().println("mfsha: warning: " + warning));
         spec.commandLine().getErr().flush();
         return daemon.applyAsInt(config);

@@ -67,13 +67,14 @@ final class ShutdownCommand extends AgentCommand {
         return "The file system stops, and the agents exit on " + String.join(", ", plan.stopping()) + ".\n"
                 + (mounts.isEmpty()
                         ? "No client is mounted."
-                        : "These clients are still mounted, and their programs will hang:" + mounts);
+                        : "These clients are still mounted, and their programs will hang:" + mounts)
+                + warning(plan);
     }
 
     private static String warning(Api.SiteStop result) {
         return result.unreachable().isEmpty()
                 ? ""
-                : "\nWARNING: the agent was not stopped on " + String.join(", ", result.unreachable())
+                : "\nWARNING: the command cannot stop the agent on " + String.join(", ", result.unreachable())
                         + ", which may take over if it returns";
     }
 

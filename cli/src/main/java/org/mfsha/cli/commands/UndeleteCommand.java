@@ -5,8 +5,8 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.DateTimeException;
-import java.time.ZoneId;
 import java.util.Optional;
+import java.util.Set;
 import org.mfsha.cli.text.ProgressBar;
 import org.mfsha.cli.undelete.ArchivedHistory;
 import org.mfsha.cli.undelete.ExactArgument;
@@ -25,6 +25,8 @@ import org.mfsha.node.config.ConfigException;
 import org.mfsha.node.config.ConfigReader;
 import org.mfsha.node.config.SettingsFile;
 import org.mfsha.node.control.ExitStatus;
+import org.mfsha.node.storage.DataFormat;
+import org.mfsha.node.storage.RejectedEntries;
 import org.mfsha.node.storage.progress.Progress;
 import org.mfsha.node.workers.Failures;
 import org.mfsha.node.workers.Workers;
@@ -75,6 +77,8 @@ final class UndeleteCommand extends AgentCommand {
         TreePath source = parse(path);
         TreePath destination = to.isPresent() ? parse(to.get()) : source;
         Optional<Long> seconds = at.map(this::parseTime);
+        Path dataPath = ArchiveOptions.ofNode(agent.configFile()).nodeDataPath();
+        DataFormat.requireReadableNode(dataPath);
         Config config = new ConfigReader().read(agent.configFile());
         Undelete plan;
         try (ExclusiveSession exclusive = connect(config);
@@ -114,7 +118,7 @@ final class UndeleteCommand extends AgentCommand {
 
     private long parseTime(String time) {
         try {
-            return Timestamps.parse(time, ZoneId.systemDefault());
+            return Timestamps.parsePast(time);
         } catch (DateTimeException e) {
             throw usageError(Failures.message(e));
         }
@@ -130,7 +134,8 @@ final class UndeleteCommand extends AgentCommand {
         try {
             return ExclusiveSession.open(
                     new Route(virtualIp.addressInSubnet(self).orElseGet(self::masterAddress), master),
-                    ExportTable.parse(exports));
+                    ExportTable.parse(exports),
+                    config.cluster().nodes());
         } catch (IOException e) {
             throw new IOException(
                     "cannot work with mfsmaster at " + master.getHostString() + ": " + Failures.message(e), e);
@@ -153,7 +158,9 @@ final class UndeleteCommand extends AgentCommand {
                 if (obstacle.isPresent()) {
                     throw new IOException("cannot load the earlier metadata on this host: " + obstacle.get());
                 }
-                var history = new ArchivedHistory(view.timeline(), trial, restore);
+                Set<Long> skipped =
+                        RejectedEntries.in(config.local().dataPath()).skippedVersions();
+                var history = new ArchivedHistory(view.timeline(), trial, skipped, restore);
                 Optional<Long> version =
                         seconds.isPresent() ? Optional.of(history.versionAt(seconds.get())) : Optional.empty();
                 long maxBytes =

@@ -112,9 +112,11 @@ public final class HostChecks {
     private void collect() {
         try {
             DataFormat.requireReadableNode(config.local().dataPath());
-        } catch (IOException e) {
-            checks.add(new CheckFailed("this host", Failures.message(e)));
+        } catch (DataFormat.UnsupportedException e) {
+            checks.add(new FormatCheck(Failures.message(e)));
             return; // The other checks would take the files of a newer format for damage.
+        } catch (IOException e) {
+            checks.add(new CheckFailed("the format of DATA_PATH", Failures.message(e)));
         }
         if (!"root".equals(System.getProperty("user.name"))) {
             checks.add(new CheckFailed(

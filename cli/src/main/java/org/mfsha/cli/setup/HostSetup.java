@@ -74,6 +74,7 @@ public final class HostSetup implements SetupHost {
         this.config = node.config();
         this.file = config.source().file();
         this.data = config.local().dataPath();
+        DataFormat.requireReadableNode(data);
         this.log = new SetupLog(data);
         this.first = first;
         this.masterRuns =
@@ -152,6 +153,7 @@ public final class HostSetup implements SetupHost {
 
     /** Returns whether the node with this DATA_PATH has accepted an epoch. */
     static boolean hasHadLeader(Path dataPath) throws IOException {
+        DataFormat.requireReadableNode(dataPath);
         Path voterState = dataPath.resolve("voter-state");
         return Files.exists(voterState)
                 && new VoterStateFile(voterState).load().accepted().epoch() > 0;
@@ -415,7 +417,6 @@ public final class HostSetup implements SetupHost {
     }
 
     private Set<Fact> facts() throws IOException {
-        DataFormat.requireReadableNode(data);
         Map<Fact, Boolean> facts = new EnumMap<>(Fact.class);
         facts.put(Fact.FIRST, first);
         facts.put(Fact.NO_SYSTEMD, !Programs.hasSystemd(file));

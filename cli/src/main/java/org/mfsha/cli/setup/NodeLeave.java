@@ -123,15 +123,7 @@ public final class NodeLeave {
     /** Takes the same lock for the node with this DATA_PATH. The setup holds it too while it changes the host. */
     static Closeable excludeOtherRuns(Path data) throws IOException {
         DataFormat.requireReadableNode(data);
-        try {
-            InstanceLock lock = InstanceLock.onDirectory(data.resolve("leave"));
-            return lock::close;
-        } catch (IOException e) {
-            throw new IOException(
-                    "could not lock " + data + ": run only one `mfsha leave` at a time, as root,"
-                            + " and not during a setup",
-                    e);
-        }
+        return InstanceLock.onDirectory(data.resolve("leave"), "setup or `mfsha leave`")::close;
     }
 
     /**

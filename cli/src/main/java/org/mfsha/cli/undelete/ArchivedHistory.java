@@ -14,16 +14,22 @@ public final class ArchivedHistory implements History {
     private final Timeline timeline;
     private final Timeline.RestorableRange range;
     private final TrialRestore trial;
+    private final Set<Long> skipped;
     private final Progress progress;
 
-    /** @throws IOException if nothing can be restored from the timeline */
-    public ArchivedHistory(Timeline timeline, TrialRestore trial, Progress progress) throws IOException {
+    /**
+     * @param skipped the versions of the entries that mfsmaster cannot replay
+     * @throws IOException if nothing can be restored from the timeline
+     */
+    public ArchivedHistory(Timeline timeline, TrialRestore trial, Set<Long> skipped, Progress progress)
+            throws IOException {
         if (timeline.checkpoints().isEmpty()) {
             throw timeline.notRestorable("the removed tree");
         }
         this.timeline = timeline;
         this.range = timeline.restorableRanges().getLast();
         this.trial = trial;
+        this.skipped = Set.copyOf(skipped);
         this.progress = progress;
     }
 
@@ -62,6 +68,6 @@ public final class ArchivedHistory implements History {
 
     @Override
     public MetadataFile metadataAt(long version) throws IOException, InterruptedException {
-        return trial.restore(timeline, version, Set.of(), progress);
+        return trial.restore(timeline, version, skipped, progress);
     }
 }

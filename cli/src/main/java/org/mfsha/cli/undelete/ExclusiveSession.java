@@ -1,6 +1,7 @@
 package org.mfsha.cli.undelete;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +13,7 @@ import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.RootSession;
 import org.mfsha.moosefs.wire.Route;
 import org.mfsha.moosefs.wire.SessionList;
+import org.mfsha.node.config.Node;
 import org.mfsha.node.workers.Workers;
 
 /**
@@ -43,14 +45,16 @@ public final class ExclusiveSession implements AutoCloseable {
      * Opens a session as a mount on this host would, and removes the sessions that killed commands have left.
      *
      * @param exports provides the passwords for the route's source
+     * @param nodes the hosts that can run the command; any other client can give its session the same name
      * @throws IOException if the exports do not admit root from that source, or if another undeletion is running
      */
-    public static ExclusiveSession open(Route route, ExportTable exports) throws IOException {
+    public static ExclusiveSession open(Route route, ExportTable exports, List<Node> nodes) throws IOException {
         try (MasterProbe probe = MasterProbe.connect(route, TIMEOUT)) {
             var opened = new ExclusiveSession(register(route, probe.version(), exports));
             try {
                 for (SessionList.Session other : probe.sessions().sessions()) {
                     if (other.mountPoint().equals(NAME)
+                            && nodes.stream().anyMatch(node -> node.hasAddress(InetAddress.ofLiteral(other.address())))
                             && other.id() != opened.session.id()
                             && !probe.removeSession(other.id())) {
                         throw new IOException("another `mfsha undelete` is running on " + other.address()

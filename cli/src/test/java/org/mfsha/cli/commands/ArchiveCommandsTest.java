@@ -102,6 +102,9 @@ class ArchiveCommandsTest {
         assertThat(run("archive", "verify")).isEqualTo(ExitStatus.CORRUPT);
 
         assertThat(out.toString()).contains("CORRUPT: " + file).contains("3 files checked, 1 corrupt");
+        out.getBuffer().setLength(0);
+        assertThat(run("archive", "verify", "--json")).isEqualTo(ExitStatus.CORRUPT);
+        assertThat(TestJson.parseObject(out.toString()).toString()).startsWith("{checked=3, corrupt=[" + file);
     }
 
     @Test
@@ -115,8 +118,8 @@ class ArchiveCommandsTest {
     }
 
     @Test
-    void restoreOfUnavailableTargetFailsAndListsRestorableRanges() {
-        Path into = directory.resolve("into");
+    void restoreOfUnavailableTargetFailsAndListsRestorableRanges() throws IOException {
+        Path into = directory.resolve("new/into");
 
         assertThat(run("restore", "--version", "161", "--into", into.toString()))
                 .isEqualTo(ExitStatus.FAILED);
@@ -137,10 +140,12 @@ class ArchiveCommandsTest {
         assertThat(run("restore", "--at", "2199-01-01 00:00:00", "--into", into.toString()))
                 .isEqualTo(ExitStatus.FAILED);
         assertThat(err.toString()).contains("is in the future");
-        assertThat(into)
-                .satisfiesAnyOf(
-                        path -> assertThat(path).doesNotExist(),
-                        path -> assertThat(path).isEmptyDirectory());
+        assertThat(directory.resolve("new")).doesNotExist();
+
+        Files.createDirectories(into);
+        assertThat(run("restore", "--version", "161", "--into", into.toString()))
+                .isEqualTo(ExitStatus.FAILED);
+        assertThat(into).as("the operator's own directory").isEmptyDirectory();
     }
 
     @Test

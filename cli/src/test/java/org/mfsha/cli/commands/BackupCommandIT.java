@@ -23,6 +23,7 @@ import org.mfsha.node.control.Api;
 import org.mfsha.node.control.ExitStatus;
 import org.mfsha.node.installation.MasterProgram;
 import org.mfsha.node.status.BackupStatus;
+import org.mfsha.node.status.RiskExamples;
 import org.mfsha.node.status.TestJson;
 import org.mfsha.node.storage.FileTrees;
 import org.mfsha.node.storage.StoredData;
@@ -122,14 +123,28 @@ class BackupCommandIT {
                         "  /directory/file");
         assertThat(damage(PROGRAM, 57)).contains("/other").doesNotContain("/file");
         assertThat(damage(PROGRAM, 59)).as("with \"other\" in the trash").startsWith("No file will be unreadable");
-        assertThat(damage(Path.of("/bin/false"), 55)).startsWith("WARNING: could not determine");
+    }
+
+    @Test
+    void rollbackOnlyWarnsIfTheDamageIsUnknown() throws Exception {
+        String settings = "DATA_PATH = %s\nMASTER_PROGRAM = /bin/false\nMASTER_CFG = %s/mfsmaster.cfg\n";
+        try (var node = new MockNode(directory, settings.formatted(data, directory))) {
+            node.operations
+                    .add(Api.STATUS, (_, _) -> RiskExamples.status("m1", "m1 leader"))
+                    .add(Api.ROLLBACK_PREVIEW, (_, _) -> new Api.RollbackPreview("m1", List.of()));
+
+            assertThat(node.run("rollback --latest --dry-run")).as("%s", node).isZero();
+
+            assertThat(node.out()).containsSubsequence("WARNING: could not determine", "will be UNDONE");
+        }
     }
 
     private String damage(Path program, long version) throws Exception {
-        return RollbackDamage.describe(
-                new MasterFiles(data, program, directory.resolve("mfsmaster.cfg")),
-                Catalogue.ofNode(data),
-                new Api.Rollback(3, version, List.of()),
-                new Progress());
+        return RollbackDamage.of(
+                        new MasterFiles(data, program, directory.resolve("mfsmaster.cfg")),
+                        Catalogue.ofNode(data),
+                        new Api.Rollback(3, version, List.of()),
+                        new Progress())
+                .describe();
     }
 }

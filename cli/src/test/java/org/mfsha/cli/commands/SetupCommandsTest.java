@@ -7,12 +7,14 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.node.control.ExitStatus;
+import org.mfsha.node.storage.StoredData;
 
 /**
  * Tests the setup commands with witnesses, which need neither root nor a network. {@code GuideLabTest} covers the
@@ -122,5 +124,17 @@ final class SetupCommandsTest {
 
         assertThat(err.toString()).contains(link + " already exists");
         assertThat(target).doesNotExist();
+    }
+
+    @Test
+    void joinRefusesDataPathWithNewerFormat() throws Exception {
+        run("invite", "-c", first.toString(), "--into", joinToken.toString());
+        Files.writeString(Files.createDirectory(directory.resolve("second")).resolve("format"), "2\n");
+        List<String> before = StoredData.snapshot(directory);
+
+        assertThat(join(directory.resolve("second.cfg"))).isEqualTo(ExitStatus.FAILED);
+
+        assertThat(err.toString()).contains("has format 2");
+        assertThat(StoredData.snapshot(directory)).isEqualTo(before);
     }
 }

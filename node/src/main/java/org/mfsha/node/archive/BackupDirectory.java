@@ -51,15 +51,8 @@ public final class BackupDirectory implements Closeable {
     public static BackupDirectory open(Path requested, Path dataPath) throws IOException {
         requireSuitable(requested.toAbsolutePath(), dataPath);
         Path directory = ProtectedPaths.createDirectories(requested);
-        InstanceLock lock;
-        try {
-            lock = InstanceLock.onDirectory(directory);
-        } catch (IOException e) {
-            throw new IOException(
-                    "could not lock " + directory + ": it must be writable, and no other backup may use it", e);
-        }
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
-        return new BackupDirectory(directory, lock);
+        return new BackupDirectory(directory, InstanceLock.onDirectory(directory, "`mfsha backup`"));
     }
 
     private static void requireSuitable(Path directory, Path dataPath) throws IOException {

@@ -80,13 +80,24 @@ public final class Restorer {
      *
      * @param destination the output directory, which must be empty or absent, and which no other user may be able to
      *     modify; on success it contains only {@code metadata.mfs}
-     * @throws IOException if the version cannot be restored from the timeline, or if mfsmaster fails. In the latter
-     *     case, mfsmaster's input files are left in place.
+     * @throws IOException if the version cannot be restored from the timeline, or if mfsmaster fails. Only in the
+     *     latter case is anything left: mfsmaster's input files and its log.
      */
     public MetadataFile restore(Timeline timeline, RestoreTarget restoreTarget, Path destination)
             throws IOException, InterruptedException {
+        requireEmpty(destination); // This comes first, because an earlier result belongs to mfsmaster's user.
+        List<Path> created = ProtectedPaths.missingDirectories(destination);
         ProtectedPaths.createDirectories(destination);
-        return restoreInto(timeline, restoreTarget, destination);
+        try {
+            return restoreInto(timeline, restoreTarget, destination);
+        } catch (IOException e) {
+            for (Path directory : created.reversed()) {
+                if (Archive.list(directory).isEmpty()) {
+                    Files.delete(directory);
+                }
+            }
+            throw e;
+        }
     }
 
     /**
@@ -99,16 +110,18 @@ public final class Restorer {
         return restoreInto(timeline, restoreTarget, TrialRestore.createEnterable(destination));
     }
 
-    private MetadataFile restoreInto(Timeline timeline, RestoreTarget restoreTarget, Path destination)
-            throws IOException, InterruptedException {
-        Path target = DurableFile.createDirectories(destination.toAbsolutePath());
-        List<Path> existing = Archive.list(target);
+    private static void requireEmpty(Path destination) throws IOException {
+        List<Path> existing = Archive.list(destination);
         if (!existing.isEmpty()) {
             throw new IOException(destination + " is not empty (it contains "
                     + existing.getFirst().getFileName()
                     + "), and mfsmaster could mistake existing files for metadata; specify a new directory");
         }
-        Path workDir = target.resolve("mfsha-restore");
+    }
+
+    private MetadataFile restoreInto(Timeline timeline, RestoreTarget restoreTarget, Path destination)
+            throws IOException, InterruptedException {
+        Path workDir = destination.toAbsolutePath().resolve("mfsha-restore");
         List<Segment> usable = new ArrayList<>(timeline.segments());
         while (true) {
             try {

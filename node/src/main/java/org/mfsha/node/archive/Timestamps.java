@@ -56,6 +56,19 @@ public final class Timestamps {
         return local.toEpochSecond(offsets.getFirst());
     }
 
+    /**
+     * Parses a timestamp in this host's time zone, as {@link #parse} does.
+     *
+     * @throws DateTimeException also if the time has not come yet
+     */
+    public static long parsePast(String text) {
+        long seconds = parse(text, ZoneId.systemDefault());
+        if (seconds > Instant.now().getEpochSecond()) {
+            throw new DateTimeException(text + " is in the future");
+        }
+        return seconds;
+    }
+
     /** Formats seconds since 1970 as local time. */
     public static String format(long seconds) {
         return OUTPUT.format(Instant.ofEpochSecond(seconds).atZone(ZoneId.systemDefault()));

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.node.config.ByteSize;
@@ -16,10 +17,11 @@ import org.mfsha.node.installation.MemoryRequirement;
 import org.mfsha.node.storage.FileTrees;
 import org.mfsha.node.storage.InstanceLock;
 import org.mfsha.node.storage.progress.Progress;
+import org.mfsha.node.workers.Workers;
 
 /**
  * Restores metadata into a work directory in DATA_PATH, so that a command can examine it while the agent runs. Closing
- * deletes the results. Not thread-safe.
+ * deletes the results, and so does an exit on a signal. Not thread-safe.
  */
 public final class TrialRestore implements Closeable {
     /** The newest checkpoint, the restored one, and its copy with the reserved identifiers. */
@@ -28,6 +30,7 @@ public final class TrialRestore implements Closeable {
     private final MasterFiles master;
     private final Path results;
     private final InstanceLock lock;
+    private final Thread onSignal = Workers.unstarted("shutdown", this::abandon);
     private int count;
 
     private TrialRestore(MasterFiles master, Path results, InstanceLock lock) {
@@ -43,15 +46,10 @@ public final class TrialRestore implements Closeable {
      */
     public static TrialRestore open(MasterFiles master, String command) throws IOException {
         Path directory = createEnterable(master.dataPath().resolve("run").resolve(command + "-trial"));
-        InstanceLock lock;
-        try {
-            lock = InstanceLock.onDirectory(directory);
-        } catch (IOException e) {
-            throw new IOException(
-                    "could not lock " + directory + ": run only one `mfsha " + command + "` at a time", e);
-        }
+        InstanceLock lock = InstanceLock.onDirectory(directory, "`mfsha " + command + "`");
         var trial = new TrialRestore(master, directory.resolve("results"), lock);
         FileTrees.delete(trial.results);
+        Runtime.getRuntime().addShutdownHook(trial.onSignal);
         return trial;
     }
 
@@ -98,16 +96,32 @@ public final class TrialRestore implements Closeable {
                 .restoreInDataPath(timeline, _ -> version, destination);
     }
 
+    /** Stops the restoring mfsmaster, whose memory and files the agent may need. */
+    private void abandon() {
+        ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly);
+        try {
+            FileTrees.delete(results);
+        } catch (IOException _) {
+            // The command's own thread has just added a file. The next run deletes the rest.
+        }
+    }
+
     /** Keeps only the log of a failed restore, to which its error refers. */
     @Override
     public void close() throws IOException {
         try (lock) {
+            Runtime.getRuntime().removeShutdownHook(onSignal);
             for (Path result : Archive.list(results)) {
                 for (Path entry : Archive.list(result)) {
                     if (!entry.toString().endsWith(".log")) {
                         FileTrees.delete(entry);
                     }
                 }
+            }
+        } catch (IllegalStateException _) {
+            // The hook is running, and the process ends after it. The command must not go on to its next step.
+            while (true) {
+                LockSupport.park();
             }
         }
     }

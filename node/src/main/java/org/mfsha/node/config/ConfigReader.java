@@ -208,6 +208,14 @@ public final class ConfigReader {
         return readPart(file, Key.DATA_PATH, Key.MASTER_PROGRAM, Key.MASTER_CFG).masterFiles();
     }
 
+    /** Returns this node, or empty if the file does not list it. Validates no key. */
+    public Optional<Node> readSelf(Path file) throws ConfigException {
+        ConfigSource source = readPart(file);
+        return source.nodes().stream()
+                .filter(node -> node.name().equals(source.value(Key.NODE_NAME)))
+                .findFirst();
+    }
+
     /** Returns the value of a key. Validates only that key. */
     public <T> T readValue(Path file, Key<T> key) throws ConfigException {
         return readPart(file, key).value(key);

@@ -26,5 +26,8 @@ public final class ExitStatus {
     /** {@code doctor}: critical problems were found. */
     public static final int CRITICAL = 10;
 
+    /** {@code run}: this release cannot read the format of DATA_PATH, so a restart would fail too. */
+    public static final int UNSUPPORTED_FORMAT = 11;
+
     private ExitStatus() {}
 }

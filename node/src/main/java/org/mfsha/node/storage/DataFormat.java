@@ -1,6 +1,7 @@
 package org.mfsha.node.storage;
 
 import java.io.IOException;
+import java.io.Serial;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -25,12 +26,22 @@ public final class DataFormat {
 
     private static final int MAX_BYTES = 1024;
 
+    /** Thrown if a directory has a newer format, or no valid number. The message states the remedy. */
+    public static final class UnsupportedException extends IOException {
+        @Serial
+        private static final long serialVersionUID = 1L;
+
+        private UnsupportedException(String message) {
+            super(message);
+        }
+    }
+
     private DataFormat() {}
 
     /**
      * Checks a node's DATA_PATH and its archive, which need not exist. Changes nothing.
      *
-     * @throws IOException if one has a newer format, or its number is unreadable; the message states the remedy
+     * @throws UnsupportedException if this release must not use one of them
      */
     public static void requireReadableNode(Path dataPath) throws IOException {
         requireReadable(dataPath);
@@ -49,12 +60,13 @@ public final class DataFormat {
                 ? Files.readString(file, StandardCharsets.ISO_8859_1).strip()
                 : "";
         if (!number.matches("[1-9][0-9]{0,8}")) {
-            throw new IOException(file + " does not contain a format number, so nothing was read or changed; if no"
-                    + " later release of mfsha has used that directory, write the number "
-                    + CURRENT + " into the file");
+            throw new UnsupportedException(
+                    file + " does not contain a format number, so nothing was read or changed; if no"
+                            + " later release of mfsha has used that directory, write the number "
+                            + CURRENT + " into the file");
         }
         if (Integer.parseInt(number) > CURRENT) {
-            throw new IOException(directory + " has format " + number + ", but this release of mfsha"
+            throw new UnsupportedException(directory + " has format " + number + ", but this release of mfsha"
                     + " reads only formats up to " + CURRENT + ", so nothing was read or changed; keep the data, and"
                     + " install the newer release that wrote it");
         }

@@ -24,7 +24,7 @@ public final class InstanceLock implements AutoCloseable {
      */
     public static InstanceLock acquire(Path dataPath) throws IOException {
         DataFormat.requireReadableNode(dataPath);
-        InstanceLock lock = onDirectory(dataPath);
+        InstanceLock lock = onDirectory(dataPath, "mfsha agent");
         try {
             DataFormat.record(dataPath);
         } catch (IOException e) { // The agent must start on a full disk, and a missing number means the current one.
@@ -36,15 +36,16 @@ public final class InstanceLock implements AutoCloseable {
     /**
      * Acquires the lock of any directory without waiting. Creates the directory if necessary.
      *
-     * @throws IOException if another process holds the lock
+     * @param user names the kind of program that takes this lock, for the error message
+     * @throws IOException also if another process holds the lock
      */
-    public static InstanceLock onDirectory(Path directory) throws IOException {
+    public static InstanceLock onDirectory(Path directory, String user) throws IOException {
         DurableFile.createDirectories(directory);
         Path file = directory.resolve("lock");
         FileChannel channel = DurableFile.openOrCreate(file);
         if (channel.tryLock() == null) {
             channel.close();
-            throw new IOException("another mfsha agent is already using " + directory + ": stop it first");
+            throw new IOException("another " + user + " is already using " + directory + ": stop it first");
         }
         return new InstanceLock(channel);
     }

@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -83,17 +85,30 @@ public final class ProtectedPaths {
      */
     public static Path createDirectories(Path directory) throws IOException {
         Path absolute = directory.toAbsolutePath();
-        Path current = Path.of("/");
-        for (Path name : absolute) {
-            current = current.resolve(name);
-            if (Files.notExists(current, NOFOLLOW_LINKS)) {
-                requireProtected(current);
-                Files.createDirectory(current, MODE); // It fails if another user has created the name meanwhile.
-                DurableFile.fsyncParent(current);
-            }
+        List<Path> missing = missingDirectories(absolute);
+        if (missing.stream().anyMatch(path -> path.endsWith(".."))) {
+            // The path could lead back to an existing directory, which the caller has taken for a new one.
+            throw new IOException(missing.getFirst() + " does not exist; specify the directory without \"..\"");
+        }
+        for (Path path : missing) {
+            requireProtected(path);
+            Files.createDirectory(path, MODE); // It fails if another user has created the name meanwhile.
+            DurableFile.fsyncParent(path);
         }
         requireProtected(absolute);
         return absolute;
+    }
+
+    /** Returns the absolute paths that {@link #createDirectories} would create, from the top. */
+    public static List<Path> missingDirectories(Path directory) {
+        List<Path> missing = new ArrayList<>();
+        for (Path path = directory.toAbsolutePath(); Files.notExists(path, NOFOLLOW_LINKS); ) {
+            if (!path.endsWith(".")) {
+                missing.addFirst(path);
+            }
+            path = Objects.requireNonNull(path.getParent());
+        }
+        return missing;
     }
 
     private static void requireProtected(Path path) throws IOException {

@@ -112,4 +112,22 @@ class BackupDirectoryTest {
             assertThat(trial.obstacle(node).orElseThrow()).contains("of free space");
         }
     }
+
+    @Test
+    void pathThatLeavesAMissingDirectoryDoesNotHideAnExistingOne() throws IOException {
+        Files.writeString(Files.createDirectory(directory.resolve("etc")).resolve("mfsexports.cfg"), "kept");
+        List<String> before = StoredData.snapshot(directory);
+
+        assertThatThrownBy(() -> BackupDirectory.open(directory.resolve("missing/../etc"), data))
+                .hasMessageContaining("missing does not exist");
+
+        assertThat(StoredData.snapshot(directory)).isEqualTo(before);
+    }
+
+    @Test
+    void failureToCreateTheLockIsNotTakenForAnotherBackup() throws IOException {
+        Files.createDirectories(target.resolve("lock"));
+
+        assertThatThrownBy(() -> BackupDirectory.open(target, data)).hasMessageContaining("Is a directory");
+    }
 }

@@ -60,4 +60,10 @@ class TimestampsTest {
         assertThat(Timestamps.parse(Timestamps.format(seconds), ZoneId.systemDefault()))
                 .isEqualTo(seconds);
     }
+
+    @Test
+    void pastTimeMustHaveCome() {
+        assertThat(Timestamps.parsePast("1970-01-01T00:01Z")).isEqualTo(60);
+        assertThatThrownBy(() -> Timestamps.parsePast("2999-01-01 00:00")).hasMessageContaining("is in the future");
+    }
 }
