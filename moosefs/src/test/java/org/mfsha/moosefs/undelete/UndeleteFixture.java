@@ -4,12 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogReader;
 import org.mfsha.moosefs.files.MetadataFile;
@@ -83,8 +86,19 @@ final class UndeleteFixture implements AutoCloseable {
     }
 
     Undelete plan(Undelete.Request request) throws IOException, InterruptedException {
-        try (RootSession session = session(master.clients())) {
+        try (RootSession session = session(master.clients());
+                var keepAlive = Executors.newSingleThreadScheduledExecutor()) {
+            var _ = keepAlive.scheduleAtFixedRate(() -> keepAlive(session), 1, 1, TimeUnit.SECONDS);
             return Undelete.plan(session, history(), request, SILENT);
+        }
+    }
+
+    /** mfsmaster closes a session that is silent while the earlier metadata is restored. */
+    private static void keepAlive(RootSession session) {
+        try {
+            session.keepAlive();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
