@@ -127,8 +127,12 @@ class BackupCommandIT {
 
     @Test
     void rollbackOnlyWarnsIfTheDamageIsUnknown() throws Exception {
-        String settings = "DATA_PATH = %s\nMASTER_PROGRAM = /bin/false\nMASTER_CFG = %s/mfsmaster.cfg\n";
-        try (var node = new MockNode(directory, settings.formatted(data, directory))) {
+        String settings = """
+                DATA_PATH = %s
+                MASTER_PROGRAM = /bin/false
+                MASTER_CFG = %s/mfsmaster.cfg
+                """.formatted(data, directory);
+        try (var node = new MockNode(directory, settings)) {
             node.operations
                     .add(Api.STATUS, (_, _) -> RiskExamples.status("m1", "m1 leader"))
                     .add(Api.ROLLBACK_PREVIEW, (_, _) -> new Api.RollbackPreview("m1", List.of()));
