@@ -46,6 +46,7 @@ final class OperationsIT {
 
     private String leader;
     private String standby;
+    private long epoch;
 
     @BeforeAll
     void configure() throws Exception {
@@ -56,16 +57,16 @@ final class OperationsIT {
     void awaitSteady() throws Exception {
         leader = cluster.awaitSteady();
         standby = other(leader);
+        epoch = cluster.status(leader).epoch();
     }
 
-    /** Waits until the standby and the witness have a record of the next takeover, and returns it. */
-    private TakeoverRecord awaitTakeoverByStandby(String reason) throws Exception {
-        for (String node : List.of(standby, "w1")) {
-            cluster.awaitStatus(node, status -> {
-                assertThat(status.leader()).contains(standby);
-                assertThat(status.lastTakeover().map(TakeoverRecord::leader)).contains(standby);
-            });
-        }
+    /** Returns the next takeover. After a failure, the previous leader can load its few files in time to win again. */
+    private TakeoverRecord awaitTakeover(String reason) throws Exception {
+        cluster.awaitStatus("w1", status -> {
+            assertThat(status.lastTakeover().map(TakeoverRecord::epoch).orElse(0L))
+                    .isGreaterThan(epoch);
+            assertThat(status.leader()).isEqualTo(status.lastTakeover().map(TakeoverRecord::leader));
+        });
         TakeoverRecord takeover = cluster.request("w1", Api.HISTORY, Api.EMPTY).getLast();
         assertThat(takeover.reason()).isEqualTo(reason);
         assertThat(takeover.hasAllAcked()).isTrue();
@@ -100,7 +101,7 @@ final class OperationsIT {
 
         cluster.request("w1", Api.SWITCHOVER, new Api.Switchover(Optional.of(standby), true, false));
 
-        awaitTakeoverByStandby("switchover");
+        assertThat(awaitTakeover("switchover").leader()).isEqualTo(standby);
         mount.disconnect();
         assertThat(cluster.pathOf(inode)).isEqualTo("/log");
         RawMount next = cluster.mount();
@@ -109,27 +110,27 @@ final class OperationsIT {
     }
 
     @Test
-    void standbyHasEveryConfirmedFileAfterACrash() throws Exception {
+    void nextMasterHasEveryConfirmedFileAfterACrash() throws Exception {
         int inode = cluster.create("before-crash");
 
         cluster.signalMaster(leader, "KILL");
 
-        awaitTakeoverByStandby("master-lost");
+        awaitTakeover("master-lost");
         assertThat(cluster.pathOf(inode)).isEqualTo("/before-crash");
     }
 
     @Test
     void recordOfATakeoverAfterAHangStartsWithItsDetection() throws Exception {
         Duration hang = Duration.ofSeconds(4);
-        set("MASTER_HANG_MILLIS", String.valueOf(hang.toMillis()));
+        await("the setting", () -> set("MASTER_HANG_MILLIS", String.valueOf(hang.toMillis())));
 
         cluster.signalMaster(leader, "STOP");
 
         TakeoverRecord.Phase first;
         try {
-            first = awaitTakeoverByStandby("master-lost").phases().getFirst();
+            first = awaitTakeover("master-lost").phases().getFirst();
         } finally {
-            set("MASTER_HANG_MILLIS", "60000");
+            await("the setting", () -> set("MASTER_HANG_MILLIS", "60000"));
         }
         assertThat(first.name()).isEqualTo("detection");
         // mfsmaster is not killed before the configured time, however fast the machine is.
@@ -140,7 +141,7 @@ final class OperationsIT {
     void stoppingLeaderHandsOverAndTheOthersListItAsUnreachable() throws Exception {
         cluster.stop(leader);
 
-        awaitTakeoverByStandby("switchover");
+        assertThat(awaitTakeover("switchover").leader()).isEqualTo(standby);
         cluster.awaitStatus(
                 "w1",
                 status -> assertThat(status.hasProblem(ProblemId.NODE_UNREACHABLE, leader))
@@ -302,7 +303,7 @@ final class OperationsIT {
         assertThat(before).doesNotContain(replicasOf(standby).getLast());
         cluster.awaitSteady();
         cluster.request(leader, Api.SWITCHOVER, new Api.Switchover(Optional.empty(), true, false));
-        awaitTakeoverByStandby("switchover");
+        assertThat(awaitTakeover("switchover").leader()).isEqualTo(standby);
         assertThat(cluster.pathOf(inode)).isEqualTo("/before-reinit");
     }
 
