@@ -85,8 +85,11 @@ record CampaignBackoff(
         return now < lossAcceptedUntil;
     }
 
-    /** Records that the operator accepts data loss until the given time, and allows a campaign to start immediately. */
+    /**
+     * Records that the operator accepts data loss until the given time, and allows a campaign to start immediately.
+     * Each node gets a new grace period to deliver its entries, because it may have been absent during the old one.
+     */
     CampaignBackoff acceptingLoss(long until, long now) {
-        return new CampaignBackoff(now, failedAttempts, fetchFailingSince, Optional.empty(), until);
+        return new CampaignBackoff(now, failedAttempts, Map.of(), Optional.empty(), until);
     }
 }

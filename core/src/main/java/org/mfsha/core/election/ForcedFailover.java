@@ -37,7 +37,8 @@ final class ForcedFailover extends Role {
             context.reply(true, "this node is discarding its diverged entries");
             return;
         }
-        long until = now + LOSS_ACCEPTED_ELECTION_TIMEOUTS * electionTimeout() + timing.catchUpNanos();
+        long until =
+                now + LOSS_ACCEPTED_ELECTION_TIMEOUTS * electionTimeout() + timing.catchUpNanos() + timing.graceNanos();
         state.backoff = state.backoff.acceptingLoss(until, now);
         context.log("the operator accepted data loss for a forced failover: " + request.loss());
         context.reply(true, "this node is starting an election");
