@@ -175,7 +175,10 @@ final class InSyncTracker extends Role {
                 .filter(node -> node.equals(context.members.self()) || isInSync(sampled, announced, node))
                 .toList();
         InSyncSet previous = state.inSync;
-        Position position = sampled.progress().older();
+        // A synchronous standby stays a member without the entries for which no client waits.
+        Position older = sampled.progress().older();
+        Position position =
+                !announced.synchronous() || haveReached(sampled, nodes, older) ? older : previous.position();
         boolean isNewKind = previous.epoch() != leadership.epoch() || previous.synchronous() != announced.synchronous();
         boolean hasOtherMembers = !previous.nodes().equals(nodes);
         if (isNewKind || hasOtherMembers || !previous.position().equals(position)) {
@@ -185,6 +188,13 @@ final class InSyncTracker extends Role {
                 set(announcement().issued(serial, leadership.lease().round()));
             }
         }
+    }
+
+    private boolean haveReached(LeaderState leadership, List<NodeId> nodes, Position position) {
+        return nodes.stream()
+                .filter(node -> !node.equals(context.members.self()))
+                .map(node -> leadership.peers().getOrDefault(node, ReplicaStatus.EMPTY))
+                .allMatch(status -> status.position().version() >= position.version());
     }
 
     private Progress sample(LeaderState leadership) {

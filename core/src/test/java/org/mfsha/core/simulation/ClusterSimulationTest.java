@@ -48,6 +48,7 @@ final class ClusterSimulationTest {
                                 Arguments.of(Kind.INTERNAL, 35_759_823_517_766L), // A member had no log.
                                 Arguments.of(Kind.SECOND_SITE, 1_799_430_046_817_334L), // A member cut its log.
                                 Arguments.of(Kind.SYNCHRONOUS, 220_863_060_171_029L), // A returned node got no grace.
+                                Arguments.of(Kind.CHANGING, 141_262_905_521_260L), // A member was behind the set.
                                 Arguments.of(Kind.CHANGING, 386L), // Futile votes kept a suspended leader waiting.
                                 Arguments.of(Kind.CHANGING, 89_909_846_757_717L), // A removed node blocked the leader.
                                 Arguments.of(Kind.SYNCHRONOUS, 89_909_846_757_743L))) // A forced first election.
