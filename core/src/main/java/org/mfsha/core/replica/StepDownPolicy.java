@@ -76,7 +76,7 @@ public final class StepDownPolicy {
         UNREACHABLE,
         /** The leader cannot write its changelog, or soon will be unable to. */
         DISK_FULL,
-        /** Only the recovery after a takeover helps: replies were lost, or a mount that has ended holds chunk locks. */
+        /** Replies and commands of mfsmaster were lost, and only the recovery after a takeover repairs the effects. */
         NEEDS_RECOVERY,
         /** The recovery proxy, the placeholders or the record of deletions keeps failing on this leader. */
         PROTECTION_FAILED,
