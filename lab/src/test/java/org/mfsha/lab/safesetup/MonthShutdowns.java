@@ -27,7 +27,7 @@ final class MonthShutdowns {
         List<CodeBlock> blocks = page.section("Shut down");
         site.shell(CLIENT, "systemctl stop app");
         site.run(page, blocks.getFirst());
-        // mfsmount ends its session some seconds after the unmount (mastercomm.c, fs_nop_thread; 4.57.5).
+        // mfsmount ends its session only a moment after the unmount (mastercomm.c, fs_nop_thread; 4.59.3).
         assertThat(Await.lastValue(
                         Hosts.TIMEOUT,
                         () -> site.shell("m3", "mfsha shutdown --dry-run | grep /mnt/"),
