@@ -92,11 +92,14 @@ final class MonthBackups {
     }
 
     private void loseAllCandidates() throws Exception {
+        site.on(Hosts.TRIO, "systemctl enable mfsha-reboot.timer"); // The removal of the package must undo this.
         for (String name : Hosts.TRIO) {
             hosts.crash(name);
         }
         for (String name : Hosts.TRIO) {
             hosts.awaitReboot(name, REINSTALL);
+            assertThat(site.shell(name, "find /etc/systemd/system -name 'mfsha*.timer'"))
+                    .isEmpty();
             PackageFile.restoreCache(hosts.machine(name));
         }
     }
