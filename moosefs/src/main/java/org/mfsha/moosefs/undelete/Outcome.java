@@ -8,8 +8,7 @@ public enum Outcome {
     PRESENT(false, "exists already, and stays as it is"),
     MOVED(false, "was renamed, not removed"),
     NAME_IN_USE(true, "its name is in use; rename what is there, or use --to"),
-    MORE_ACCESSIBLE(
-            true, "the directory that has this name now admits more users than before; restrict it, or use --to"),
+    MORE_ACCESSIBLE(true, "the directory or the file still exists, and admits more users than before; restrict it"),
     PURGED(true, "its contents are no longer in the trash"),
     NO_TRASH(true, "its trash time was 0, so its contents were deleted at once"),
     ARRIVED_LATE(true, "it was moved here while the removal ran; undelete this path by itself"),

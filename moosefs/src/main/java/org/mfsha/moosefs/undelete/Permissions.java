@@ -37,7 +37,7 @@ record Permissions(long uid, long gid, int mode, Acl acl, boolean ownedByAll) {
         }
     }
 
-    /** Returns whether this directory gives any user a right that another one does not. */
+    /** Returns whether this inode gives any user a right that another one does not. */
     boolean admitsMoreThan(Permissions other) {
         return anyUser(List.of(this, other), user -> (rightsOf(user) & ~other.rightsOf(user)) != 0);
     }

@@ -80,8 +80,8 @@ final class Planner {
         }
     }
 
-    private Permissions permissionsOf(Inode directory) {
-        return requireNonNull(present.permissions().get(directory.number()));
+    private Permissions permissionsOf(Inode inode) {
+        return requireNonNull(present.permissions().get(inode.number()));
     }
 
     private void addChildren(Step directory, List<Step> level) {
@@ -168,6 +168,12 @@ final class Planner {
     /** Plans a missing name of anything but a directory. The names that exist are known by now. */
     private void provide(Step step) {
         Optional<Inode> survivor = survivor(step.past);
+        if (survivor.filter(inode -> inode.links() > 0)
+                .filter(inode -> permissionsOf(inode).admitsMoreThan(step.past.permissions()))
+                .isPresent()) {
+            step.planned(Action.NONE, Outcome.MORE_ACCESSIBLE);
+            return;
+        }
         step.holder = holders.putIfAbsent(step.past, step);
         if (step.holder != null) {
             boolean isLost = step.holder.outcome.isFailure();

@@ -10,7 +10,7 @@ import org.mfsha.moosefs.wire.Inode;
  *
  * @param ancestors the root, and the leading directories of the destination's parent that exist
  * @param entries the inodes that have the names of removed entries
- * @param permissions those of all these directories, by inode number
+ * @param permissions those of all these directories, and of the past inodes that still have a name, by number
  * @param pastInodes the inodes that have the numbers of removed ones today, in the trash or not
  * @param canRecover whether mfsmaster can move a file from the trash into a given directory
  */

@@ -78,15 +78,17 @@ final class Survey {
         int depth = ancestors.size() - 1;
         PastEntry top = inPlace ? tree.path.get(depth) : tree.path.getLast();
         Map<Place, Inode> entries = entries(new Target(top, placeBelow(ancestors, destination)));
-        List<Inode> directories = new ArrayList<>(ancestors);
+        List<Inode> guarded = new ArrayList<>(ancestors);
         entries.values().stream()
                 .filter(inode -> inode.type() == Inode.Type.DIRECTORY)
-                .forEach(directories::add);
+                .forEach(guarded::add);
+        Map<Long, Inode> pastInodes = pastInodes(top);
+        pastInodes.values().stream().filter(inode -> inode.links() > 0).forEach(guarded::add);
         return new Present(
                 ancestors,
                 entries,
-                permissions(directories),
-                pastInodes(top),
+                permissions(guarded),
+                pastInodes,
                 session.master().major() > 3);
     }
 
@@ -116,11 +118,11 @@ final class Survey {
         return entries;
     }
 
-    private Map<Long, Permissions> permissions(List<Inode> directories) throws IOException {
+    private Map<Long, Permissions> permissions(List<Inode> inodes) throws IOException {
         Map<Long, Permissions> all = new HashMap<>();
         Batches.run(
                 session,
-                directories,
+                inodes,
                 inode -> List.of(InodeRequest.acl(inode.number()), InodeRequest.flags(inode.number())),
                 (inode, replies) -> {
                     Acl acl = replies.getFirst().acl();

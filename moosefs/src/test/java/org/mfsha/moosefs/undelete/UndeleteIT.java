@@ -163,6 +163,22 @@ class UndeleteIT {
     }
 
     @Test
+    void survivingFileGetsItsNameBackOnlyIfItAdmitsNoNewUser() throws Exception {
+        site.shell("""
+                mkdir top; mkdir -m 700 private; truncate -s 5 top/file; chmod 640 top/file
+                ln top/file private/file; rm -r top; chmod 666 private/file
+                """);
+
+        assertThat(site.undelete("top")).containsExactly("MORE_ACCESSIBLE /top/file");
+        assertThat(site.lines("stat -c %h private/file; chmod 600 private/file"))
+                .containsExactly("1");
+        assertThat(site.undelete("top")).containsExactly("PRESENT /top");
+
+        assertThat(site.lines("test private/file -ef top/file; stat -c %a top/file"))
+                .containsExactly("600");
+    }
+
+    @Test
     void fileWithoutTrashTimeReturnsWhileItIsStillOpen() throws Exception {
         site.shell("truncate -s 5 open; chown 7 open; mfssettrashtime 0 open");
         try (var _ = Files.newInputStream(site.master.mount().resolve("open"))) {
