@@ -84,6 +84,11 @@ final class RestoreOptions {
         };
     }
 
+    /** Returns whether the operator has requested the latest version, whichever that is. */
+    boolean wantsLatest() {
+        return restorePoint.latest;
+    }
+
     private static long latest(Timeline timeline, Consumer<String> output) throws IOException {
         if (timeline.checkpoints().isEmpty()) {
             throw timeline.notRestorable("the latest version");

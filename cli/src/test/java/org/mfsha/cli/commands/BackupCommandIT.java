@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.node.archive.Archive;
 import org.mfsha.node.archive.Catalogue;
+import org.mfsha.node.archive.Segment;
 import org.mfsha.node.config.MasterFiles;
 import org.mfsha.node.control.Api;
 import org.mfsha.node.control.ExitStatus;
@@ -91,6 +92,26 @@ class BackupCommandIT {
                 .isZero();
         assertThat(Files.readString(restored.resolve("metadata.mfs"), StandardCharsets.ISO_8859_1))
                 .contains("unarchived");
+    }
+
+    @Test
+    void restoreOfTheLatestVersionFromADamagedBackupIsNoSuccess() throws IOException {
+        Files.writeString(
+                data.resolve("replicas/000003/changelog.0.mfs"),
+                "53: 1799162199|CREATE(1,unarchived,2,493,18,0,0,0):4\n",
+                StandardOpenOption.APPEND);
+        assertThat(run(PROGRAM, "backup", backup.toString())).isEqualTo(ExitStatus.WARNINGS);
+        for (Segment segment : Catalogue.ofCopy(backup).segments()) {
+            if (!segment.isCheckpoint() && segment.next() == 54) {
+                Files.writeString(segment.file(), "damaged");
+            }
+        }
+        String restored = directory.resolve("restored").toString();
+
+        assertThat(run(PROGRAM, "restore", "--from", backup.toString(), "--latest", "--into", restored))
+                .as("%s", out)
+                .isEqualTo(ExitStatus.WARNINGS);
+        assertThat(out.toString().strip()).endsWith("later changes are missing, because the source is damaged.");
     }
 
     @Test

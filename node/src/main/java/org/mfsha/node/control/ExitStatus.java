@@ -21,7 +21,10 @@ public final class ExitStatus {
     /** {@code archive verify}: an archived file is corrupt. */
     public static final int CORRUPT = 8;
 
-    /** {@code doctor}: warnings were found, but no critical problems. {@code backup}: it may not be current. */
+    /**
+     * {@code doctor}: warnings were found, but no critical problems. {@code backup}: it may not be current.
+     * {@code restore --latest}: damage has left only an earlier version.
+     */
     public static final int WARNINGS = 9;
     /** {@code doctor}: critical problems were found. */
     public static final int CRITICAL = 10;
