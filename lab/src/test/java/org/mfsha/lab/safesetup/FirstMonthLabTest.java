@@ -98,16 +98,17 @@ class FirstMonthLabTest {
         new MonthPatchDay(site).rebootAllNodes();
     }
 
+    /** Precedes the rebuild, because it checks the charts of the adopted master, which a backup does not have. */
     @Test
     @Order(11)
-    void siteIsRebuiltWithEveryChangeBeforeTheBackupAfterAllCandidatesAreLost() throws Exception {
-        new MonthBackups(site).loseAllCandidatesAndRebuild();
+    void leaderRebootsWithAndWithoutStepDown() throws Exception {
+        new MonthSetup(site).rebootLeaders();
     }
 
     @Test
     @Order(12)
-    void leaderRebootsWithAndWithoutStepDown() throws Exception {
-        new MonthSetup(site).rebootLeaders();
+    void siteIsRebuiltWithEveryChangeBeforeTheBackupAfterAllCandidatesAreLost() throws Exception {
+        new MonthBackups(site).loseAllCandidatesAndRebuild();
     }
 
     @Test
