@@ -73,6 +73,9 @@ final class MonthFaults {
         hosts.awaitReboot("m3", "true");
         site.awaitWrites(ALL_HOSTS);
         site.awaitRedundancy();
+        // No node can prove that the entries in its page cache have survived. The caller compares the files.
+        site.awaitStatus("m1", "(?s)changes-lost.*mfsha history --acknowledge");
+        site.on(Hosts.TRIO, "mfsha history --acknowledge");
         assertThat(site.leader().problems()).allMatch(problem -> problem.id().equals("appends-at-risk"));
         site.shell("m1", "mfsha switchover");
         site.assertHealthy("a power cut");
