@@ -26,9 +26,10 @@
 
 #define MAX_FENCED_SESSIONS 4096 /* also in Interposer.java */
 
-/* Sequentially consistent accesses. The test of all interleavings replaces them. */
+/* Sequentially consistent accesses. The test of all interleavings replaces LOAD and STORE. */
+#define ATOMIC_LOAD(field) __atomic_load_n(&(field), __ATOMIC_SEQ_CST)
 #ifndef LOAD
-#define LOAD(field) __atomic_load_n(&(field), __ATOMIC_SEQ_CST)
+#define LOAD(field) ATOMIC_LOAD(field)
 #define STORE(field, value) __atomic_store_n(&(field), (value), __ATOMIC_SEQ_CST)
 #endif
 
@@ -276,8 +277,8 @@ static inline int64_t clock_nanos(clockid_t clock) {
 
 /* Returns the session that holds a lock, or 0 if that is unknown or the lock is about to expire. */
 static inline uint32_t releasable_holder(const struct chunk_lock *lock) {
-    const int64_t age = clock_nanos(CLOCK_REALTIME) / INT64_C(1000000000) - LOAD(lock->seconds);
-    return LOAD(lock->chunk) != 0 && age < RELEASABLE_SECONDS ? LOAD(lock->session) : 0;
+    const int64_t age = clock_nanos(CLOCK_REALTIME) / INT64_C(1000000000) - ATOMIC_LOAD(lock->seconds);
+    return ATOMIC_LOAD(lock->chunk) != 0 && age < RELEASABLE_SECONDS ? ATOMIC_LOAD(lock->session) : 0;
 }
 
 #endif
