@@ -291,13 +291,13 @@ class RealMasterRestoreIT {
     }
 
     @Test
-    void restoreOfUnavailableVersionLeavesDestinationEmpty() {
+    void restoreOfUnavailableVersionLeavesNoDestination() {
         Path destination = directory.resolve("nothing");
 
         assertThatThrownBy(() -> restore(Catalogue.ofNode(data), saved.getLast().version() + 1_000_000, destination))
                 .hasMessageContaining("cannot be restored");
 
-        assertThat(destination).isEmptyDirectory();
+        assertThat(destination).doesNotExist();
     }
 
     private MetadataFile restore(Catalogue catalogue, long version) throws Exception {
