@@ -24,7 +24,10 @@ class FailuresTest {
 
         assertThat(messageOf(() -> Files.delete(missing))).isEqualTo(missing + ": no such file or directory");
         assertThat(messageOf(() -> Files.createFile(file))).isEqualTo(file + ": file exists");
-        assertThat(messageOf(() -> Files.newDirectoryStream(file).close())).isEqualTo(file + ": not a directory");
+        assertThat(messageOf(() -> {
+                    try (var _ = Files.newDirectoryStream(file)) {}
+                }))
+                .isEqualTo(file + ": not a directory");
         assertThat(messageOf(() -> Files.delete(directory))).isEqualTo(directory + ": directory not empty");
         assertThat(Failures.message(new AccessDeniedException("/a"))).isEqualTo("/a: permission denied");
     }
