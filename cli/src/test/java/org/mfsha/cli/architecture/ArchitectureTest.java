@@ -381,6 +381,9 @@ final class ArchitectureTest {
                 // Polls the state of another node's mfsmaster during the shutdown.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.runtime.LocalChunkserver")
                 .and()
+                // Polls for further attempts to connect, which the kernel does not report.
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.runtime.LostHostReset")
+                .and()
                 // Polls until its own server listens, which no other caller waits for.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.runtime.NetworkWarmup")
                 .and()

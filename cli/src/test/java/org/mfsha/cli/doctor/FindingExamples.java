@@ -72,6 +72,7 @@ public final class FindingExamples {
                 new AgentCheck(Optional.of(leaderless(0)), "", true),
                 new AgentCheck(Optional.of(afterColdStart()), "", true),
                 new KeyCheck("", false, "could not read /etc/mfs/mfsha.key"),
+                new FormatCheck(DATA_PATH + " has format 2, but this release reads only format 1"),
                 new VoterStateCheck(DATA_PATH, "tmpfs"),
                 new BootAddressCheck(
                         VIRTUAL_IP,
