@@ -108,9 +108,14 @@ final class BackupCommand extends AgentCommand {
             throws IOException, InterruptedException {
         Archive archive = backup.archive(view.catalogue());
         var copy = new ArchiveCopy(archive, view.catalogue(), view.timeline(), warnings::add);
-        List<Path> added = copy.update(progress);
+        List<Path> added;
+        try {
+            added = copy.update(progress);
+            backup.saveSettings(agent.configFile(), master.cfg());
+        } catch (IOException e) { // The error for a full disk names no file.
+            throw new IOException("could not update the backup in " + backup.path() + ": " + Failures.message(e), e);
+        }
         long bytes = added.stream().mapToLong(FileReadTracker::size).sum();
-        backup.saveSettings(agent.configFile(), master.cfg());
 
         // From here on, only the backup is read, in the same way as on a new host.
         Catalogue written = Catalogue.ofCopy(backup.path());

@@ -33,7 +33,7 @@ import picocli.CommandLine.Command;
             "6:verify only: the replica differs from the leader's metadata",
             "7:verify only: no comparison was possible at this time",
             "8:archive verify only: an archived file is corrupt",
-            "9:doctor: warnings were found; backup: it may lack the latest changes",
+            "9:doctor: warnings; backup, restore: the latest changes may be missing",
             "10:doctor only: critical problems were found",
             "11:run only: this release cannot read the format of DATA_PATH"
         },
