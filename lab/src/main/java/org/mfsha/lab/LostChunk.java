@@ -3,7 +3,9 @@ package org.mfsha.lab;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.system.Await;
@@ -43,13 +45,12 @@ public final class LostChunk {
         var files = new OldFiles(lab, "lost", GOAL);
         files.write(1);
         StoredChunk chunk = files.awaitCopies().getFirst();
-        List<ChunkserverInstance> holders = lab.chunkservers().stream()
-                .filter(instance -> chunk.stored().containsKey(instance.endpoint()))
-                .toList();
         // Both stop before a copy is deleted, because mfsmaster would otherwise replicate the other copy.
-        stop(holders);
+        List<ChunkserverInstance> holders = stopHolders(lab, chunk.name());
+        for (Path copy : StoredChunk.copiesOnDisks(lab, chunk.name()).values()) {
+            Files.delete(copy);
+        }
         for (ChunkserverInstance holder : holders) {
-            Files.delete(chunk.stored().get(holder.endpoint()));
             Files.deleteIfExists(holder.disk().resolve(".chunkdb")); // It still lists the copy; see ChunkserverDisk.
         }
         for (ChunkserverInstance holder : holders) {
@@ -62,6 +63,23 @@ public final class LostChunk {
         });
         Files.writeString(marker(lab), chunk.name());
         return chunk.name();
+    }
+
+    /** Stops each chunkserver that has a copy. Until the last one has stopped, mfsmaster can add or delete copies. */
+    private static List<ChunkserverInstance> stopHolders(Lab lab, String chunk)
+            throws IOException, InterruptedException, TimeoutException {
+        List<ChunkserverInstance> stopped = new ArrayList<>();
+        while (true) {
+            Map<String, Path> copies = StoredChunk.copiesOnDisks(lab, chunk);
+            List<ChunkserverInstance> running = lab.chunkservers().stream()
+                    .filter(instance -> copies.containsKey(instance.endpoint()) && !stopped.contains(instance))
+                    .toList();
+            if (running.isEmpty()) {
+                return stopped;
+            }
+            stop(running);
+            stopped.addAll(running);
+        }
     }
 
     private static void stop(List<ChunkserverInstance> instances)

@@ -74,6 +74,11 @@ public record StoredChunk(String file, String name, Set<String> listed, Map<Stri
         return chunks;
     }
 
+    /** Returns {@link #stored} for the chunk with this {@link #name}, without asking mfsmaster. */
+    static Map<String, Path> copiesOnDisks(Lab lab, String name) throws IOException {
+        return readDisks(lab).getOrDefault(name, Map.of());
+    }
+
     private static Map<String, Map<String, Path>> readDisks(Lab lab) throws IOException {
         Map<String, Map<String, Path>> chunks = new HashMap<>();
         for (ChunkserverInstance server : lab.allHosts().stream()
