@@ -2,9 +2,11 @@ package org.mfsha.moosefs.copies;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -111,6 +113,7 @@ public final class CopyCheck {
             return Outcome.BUSY;
         }
         Set<String> absent = new HashSet<>();
+        List<ChunkCopies> withoutVersion = new ArrayList<>();
         boolean hasOtherCopy = false;
         int differenceHash = 0;
         for (String peer : suspects.peersOf(copy.server, copy.chunk)) {
@@ -122,6 +125,7 @@ public final class CopyCheck {
             boolean wasSuspect = suspects.isSuspect(peer, copy.chunk); // Another thread may be repairing that copy.
             Optional<int[]> theirs = other.get().checksums(copy.chunk, version);
             if (theirs.isEmpty()) {
+                withoutVersion.add(other.get());
                 continue;
             }
             var pair = new Pair(copy, version, own.get(), checksums.get(), other.get(), theirs.get());
@@ -137,7 +141,9 @@ public final class CopyCheck {
             differenceHash = pair.isEqual() ? differenceHash : (31 * differenceHash + pair.hash()) | 1;
         }
         if (!absent.isEmpty()) {
-            suspects.limitSources(copy.chunk, absent);
+            if (!isOutdated(copy.chunk, version, withoutVersion)) {
+                suspects.limitSources(copy.chunk, absent);
+            }
             return Outcome.UNVERIFIED;
         }
         if (differenceHash != 0) {
@@ -149,6 +155,16 @@ public final class CopyCheck {
             suspects.clear(copy.server, copy.chunk);
         }
         return Outcome.CLEARED;
+    }
+
+    /** mfsmaster does not replicate an outdated copy, so such a copy casts no doubt on the others. */
+    private static boolean isOutdated(long chunk, int version, List<ChunkCopies> others) throws IOException {
+        for (ChunkCopies other : others) {
+            if (other.version(chunk).orElse(0) > version) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private Outcome abandonIfQuiet(Copy copy, int differenceHash, long now) {

@@ -8,6 +8,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.copies.CopyCheck.Outcome;
 import org.mfsha.moosefs.copies.SuspectCopies.Knowledge;
 
@@ -133,6 +135,25 @@ final class CopyCheckTest {
         site.disconnect("b");
         assertThat(site.admit("b")).containsExactly(Outcome.REPAIRED);
         assertCurrent("a", "b", "c");
+    }
+
+    /** One host restarts, and a second one loses power before the outdated copies of the first have been checked. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void checkOfAnOutdatedCopyExcludesNoSource(boolean agentRestarts) {
+        writeTo("a", "b");
+        site.disconnect("a");
+        site.write(CHUNK, 0);
+        site.replicate(CHUNK, "b", "c");
+        site.write(CHUNK, 1);
+        site.cutPower("b");
+        site.admit("a");
+        if (agentRestarts) {
+            site.restartAgent(site.suspects.knowledge(0, site.now));
+        }
+
+        assertThat(site.admit("b")).containsExactly(Outcome.REPAIRED);
+        assertCurrent("b", "c");
     }
 
     @Test
