@@ -107,9 +107,9 @@ class PlannerTest {
         assertThat(plan(linkedFile(90_000)).outcome).isEqualTo(Outcome.PURGED);
     }
 
-    /** Returns a file with the number of the removed one, but with another owner. */
+    /** Returns a file with the number of the removed one, but with another modification time. */
     private static Inode linkedFile(long ctime) {
-        return new Inode(2, Inode.Type.FILE, 0644, 9, 0, 0, ctime, 1, 5, false);
+        return new Inode(2, Inode.Type.FILE, 0, 0, 0, 9, ctime, 1, 5, false);
     }
 
     private void log(String text) throws IOException {
@@ -121,10 +121,11 @@ class PlannerTest {
     }
 
     private Step plan(Inode inTrash) throws IOException {
+        var closed = new Permissions(0, 0, 0, Acl.NONE, false);
         var present = new Present(
                 List.of(new Inode(Inode.ROOT, Inode.Type.DIRECTORY, 0, 0, 0, 0, 0, 2, 0, false)),
                 entries,
-                Map.of(Inode.ROOT, new Permissions(0, 0, 0, Acl.NONE, false)),
+                Map.of(Inode.ROOT, closed, inTrash.number(), closed),
                 Map.of(inTrash.number(), inTrash),
                 true);
         return new Planner(tree, replay, present)
