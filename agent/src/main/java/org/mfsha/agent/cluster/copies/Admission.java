@@ -41,6 +41,12 @@ public final class Admission {
     /** The time for which the checks may fail without any progress, for example because of a firewall. */
     private static final Duration MAX_FAILURE_TIME = MooseConstants.SILENCE_TIMEOUT;
 
+    /**
+     * A chunkserver closes a silent connection after {@link #MAX_FAILURE_TIME} too, and opens another after its
+     * MASTER_RECONNECTION_DELAY (masterconn.c, 4.59.2). Within this time, the new one continues the failed wait.
+     */
+    private static final Duration RECONNECTION_TIME = Duration.ofMinutes(1);
+
     /** Covers the scan of large disks, which a chunkserver needs after a power failure. */
     private static final Duration MAX_HOLD = Duration.ofHours(1);
 
@@ -85,8 +91,8 @@ public final class Admission {
     private final Master master;
     private final CountDownLatch closed;
 
-    /** The chunkservers that were last admitted without a check. */
-    private final Set<String> unchecked = ConcurrentHashMap.newKeySet();
+    /** The chunkservers that were last admitted without a check, with the nanoseconds of {@link BootClock} then. */
+    private final Map<String, Long> unchecked = new ConcurrentHashMap<>();
 
     /** The tickets in the name of each chunkserver, the oldest first. mfsmaster has not authenticated any of them. */
     @GuardedBy("this")
@@ -190,7 +196,7 @@ public final class Admission {
                 .map(Chunkserver::endpoint)
                 .filter(server -> verifier.unverified(server) > 0
                         || (suspects.count(server) > 0
-                                && unchecked.contains(server)
+                                && unchecked.containsKey(server)
                                 && !verifier.watch(server).isConnected()))
                 .toList();
         return servers.isEmpty() && !suspects.isFull()
@@ -229,16 +235,23 @@ public final class Admission {
                     obstacle = Failures.message(e);
                 }
                 long now = BootClock.nanos();
-                if (now - progressAt > MAX_FAILURE_TIME.toNanos() || now - startedAt > MAX_HOLD.toNanos()) {
+                if (now - progressAt > MAX_FAILURE_TIME.toNanos()
+                        || now - startedAt > MAX_HOLD.toNanos()
+                        || isStillUnreachable(now)) {
                     LOG.log(
                             Level.WARNING,
                             "admitting chunkserver {0} without a check of its copies: {1}",
                             server,
                             obstacle);
-                    unchecked.add(server);
+                    unchecked.put(server, now);
                     return;
                 }
             } while (!closed.await(RETRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
+        }
+
+        private boolean isStillUnreachable(long now) {
+            Long admittedAt = unchecked.get(server);
+            return admittedAt != null && now - admittedAt < RECONNECTION_TIME.toNanos() && !verifier.answers(server);
         }
 
         /** Does the next step, and returns whether the chunkserver may register. */

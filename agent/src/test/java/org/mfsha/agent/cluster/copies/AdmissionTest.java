@@ -32,6 +32,7 @@ import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.ChunkserverList.Disks;
+import org.mfsha.moosefs.wire.MooseConstants;
 import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.node.storage.KnownChunkservers;
 import org.mfsha.node.testing.Await;
@@ -257,6 +258,22 @@ final class AdmissionTest implements Admission.Master {
 
         Await.until("the later admission", () -> admitted.containsKey(2L));
         assertThat(admitted).containsEntry(2L, NEW);
+    }
+
+    /** A chunkserver abandons its connection after the time for which its check may fail, and then opens another. */
+    @Test
+    void unreachableChunkserverIsNotHeldAgainOnItsNextConnection() throws Exception {
+        CopyVerifier verifier = agentThatSawAWrite();
+        var admission = new Admission(verifier, this, stop);
+        lost.close();
+        admission.onHeld(lost.address(), 1, 1);
+        Await.until("the admission without a check", () -> admitted.containsKey(1L));
+        long reconnectedAt = System.nanoTime();
+        admission.onHeld(lost.address(), 2, 2);
+
+        Await.until("the next admission", () -> admitted.containsKey(2L));
+        assertThat(Duration.ofNanos(System.nanoTime() - reconnectedAt)).isLessThan(MooseConstants.SILENCE_TIMEOUT);
+        assertThat(verifier.suspects().chunksOn(lost.name())).containsExactly(7L);
     }
 
     @Test
