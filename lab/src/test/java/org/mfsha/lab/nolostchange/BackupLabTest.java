@@ -65,7 +65,7 @@ class BackupLabTest extends SharedClusterTests {
                 "the witness to know the backup",
                 Cluster.TIMEOUT,
                 () -> cluster.mfsha("w1", "status").output().contains(" ago, in " + backup + " on " + standby));
-        assertThat(cluster.mfsha("w1", "backup", backup.toString()).output()).contains("has no metadata");
+        assertThat(cluster.mfsha("w1", "backup", backup.toString()).output()).contains("stores no metadata");
         assertThat(cluster.mfsha(leader, "backup", mount.resolve("backup").toString())
                         .output())
                 .contains("is on MooseFS");
