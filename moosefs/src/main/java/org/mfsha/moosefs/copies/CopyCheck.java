@@ -141,7 +141,7 @@ public final class CopyCheck {
             differenceHash = pair.isEqual() ? differenceHash : (31 * differenceHash + pair.hash()) | 1;
         }
         if (!absent.isEmpty()) {
-            if (!isOutdated(copy.chunk, version, withoutVersion)) {
+            if (!suspects.hasLimitedSources(copy.chunk) && !isOutdated(copy.chunk, version, withoutVersion)) {
                 suspects.limitSources(copy.chunk, absent);
             }
             return Outcome.UNVERIFIED;

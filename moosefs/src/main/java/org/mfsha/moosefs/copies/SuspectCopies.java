@@ -244,6 +244,11 @@ public final class SuspectCopies {
         }
     }
 
+    /** Returns whether {@link #limitSources} would change nothing, because only its first call counts. */
+    synchronized boolean hasLimitedSources(long chunk) {
+        return sources.containsKey(chunk);
+    }
+
     /** Returns whether a chunkserver's copy may replace a suspect one. A possible replica of that becomes suspect. */
     synchronized boolean confirmSource(String name, long chunk) {
         if (abandoned.contains(chunk)
