@@ -105,6 +105,8 @@ class PlannerTest {
 
         assertThat(plan(linkedFile(89_999)).action).isEqualTo(Action.LINK);
         assertThat(plan(linkedFile(90_000)).outcome).isEqualTo(Outcome.PURGED);
+        var withAnotherOwner = new Inode(2, Inode.Type.FILE, 0644, 9, 0, 0, 90_000, 1, 5, false);
+        assertThat(plan(withAnotherOwner).outcome).isEqualTo(Outcome.PURGED);
     }
 
     /** Returns a file with the number of the removed one, but with another modification time. */
