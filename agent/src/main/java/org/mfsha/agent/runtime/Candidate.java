@@ -214,7 +214,7 @@ final class Candidate implements LocalNode, FailoverOperation.Replica {
             return Requests.EMPTY;
         });
         replica.addHandlers(handlers);
-        copies.addHandlers(handlers, cluster.failed());
+        copies.addHandlers(handlers);
         configSync.addHandlers(handlers);
     }
 

@@ -5,7 +5,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.mfsha.lab.Host;
@@ -26,12 +25,6 @@ import org.mfsha.lab.system.Commands;
  */
 final class WaitSeries implements AutoCloseable {
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
-
-    /**
-     * The standbys check the copies of a returned chunkserver for themselves, which no status shows. A takeover before
-     * that would repeat the check, and would not be a single fault.
-     */
-    private static final Duration STANDBY_CHECK_TIME = Duration.ofSeconds(8);
 
     private static final int DEDICATED_CHUNKSERVERS = 3;
 
@@ -77,7 +70,7 @@ final class WaitSeries implements AutoCloseable {
         WaitTrial.Fault fault = faults.get((trial - 1) % faults.size());
         boolean reusable = false;
         try {
-            SystemUnderTest system = prepareCluster(trial, fault);
+            SystemUnderTest system = prepareCluster(trial);
             Result result;
             RecoverySeries.renice(RecoverySeries.DAEMON_NICE_LEVEL);
             try {
@@ -95,13 +88,10 @@ final class WaitSeries implements AutoCloseable {
         }
     }
 
-    private SystemUnderTest prepareCluster(int trial, WaitTrial.Fault fault)
-            throws IOException, InterruptedException, TimeoutException {
-        boolean returns = false;
+    private SystemUnderTest prepareCluster(int trial) throws IOException, InterruptedException, TimeoutException {
         if (current.isPresent()) {
             Lab lab = current.get().system().lab();
             for (Host host : lab.hosts(HostKind.CANDIDATE)) {
-                returns |= host.bootId().isEmpty();
                 lab.powerOn(host.name());
             }
         } else {
@@ -111,13 +101,9 @@ final class WaitSeries implements AutoCloseable {
         Lab lab = system.lab();
         Duration timeout = lab.spec().scaled(READY_TIMEOUT);
         lab.awaitChunkserverDisks(timeout);
-        long checkedAt = System.nanoTime() + STANDBY_CHECK_TIME.toNanos();
         RecoveryWait.awaitSteadyState(lab, timeout);
         RecoveryWait.awaitAgent(lab, timeout);
         system.awaitReady(timeout);
-        if (returns && site.layout().isSmall() && fault != WaitTrial.Fault.STANDBY_LOSS) {
-            TimeUnit.NANOSECONDS.sleep(checkedAt - System.nanoTime());
-        }
         // All hosts share one disk. Writeback of the metadata that was just copied must not overlap the trial.
         Commands.run("sync", "-f", lab.spec().directory().toString());
         return system;

@@ -89,16 +89,34 @@ public final class SuspectCopies {
     @GuardedBy("this")
     private long revision;
 
+    /** Counts the results that this agent has found or adopted. */
+    @GuardedBy("this")
+    private long results;
+
     /** The chunks that are suspect on the same chunkservers. */
     public record Group(List<String> servers, List<Long> chunks) {}
 
-    /** All that an agent knows, for another one that has just started. */
-    public record Knowledge(List<String> watched, List<Long> unlocked, List<Long> locked, List<Group> suspects) {
+    /**
+     * All that an agent knows, as a reply to another one.
+     *
+     * @param watched the chunkservers that have answered since the request arrived
+     * @param silent the other watched ones, which may have been interrupted
+     */
+    public record Knowledge(
+            List<String> watched,
+            List<String> silent,
+            List<Long> unlocked,
+            List<Long> locked,
+            List<Group> suspects,
+            List<Long> abandoned) {
         /** Returns the knowledge of an agent that has not watched anything since it stored these suspect copies. */
         public static Knowledge stored(List<Group> suspects) {
-            return new Knowledge(List.of(), List.of(), List.of(), suspects);
+            return new Knowledge(List.of(), List.of(), List.of(), List.of(), suspects, List.of());
         }
     }
+
+    /** The suspect chunks on each chunkserver at the time when a standby asks the leader about them. */
+    public record Question(long askedAt, long results, Map<String, List<Long>> chunks) {}
 
     /**
      * Records the start or the end of a write.
@@ -240,6 +258,7 @@ public final class SuspectCopies {
      */
     synchronized void limitSources(long chunk, Set<String> absent) {
         if (suspects.containsKey(chunk) && sources.putIfAbsent(chunk, Set.copyOf(absent)) == null) {
+            results++;
             revision++;
         }
     }
@@ -276,11 +295,15 @@ public final class SuspectCopies {
 
     /** Clears a chunk whose right copy is unknown. None of its copies replaces another until all are equal again. */
     synchronized void abandon(long chunk) {
+        addAbandoned(chunk);
+        recent.remove(chunk);
+        suspects.getOrDefault(chunk, Set.of()).forEach(name -> remove(name, chunk));
+    }
+
+    private synchronized void addAbandoned(long chunk) {
         if (abandoned.add(chunk) && abandoned.size() > MAX_RECENT) {
             abandoned.removeFirst();
         }
-        recent.remove(chunk);
-        suspects.getOrDefault(chunk, Set.of()).forEach(name -> remove(name, chunk));
     }
 
     private synchronized void suspect(String name, long chunk) {
@@ -316,6 +339,7 @@ public final class SuspectCopies {
     private synchronized void remove(String name, long chunk) {
         Set<String> names = suspects.getOrDefault(chunk, Set.of());
         if (names.contains(name)) {
+            results++;
             put(chunk, names.stream().filter(other -> !other.equals(name)));
             server(name).suspectCount--;
         }
@@ -362,17 +386,17 @@ public final class SuspectCopies {
                 .toList();
     }
 
-    /** Returns this agent's knowledge. It counts the chunkservers that are {@link #silentSince} as interrupted. */
+    /** Returns this agent's reply to a request that has arrived at the first time. */
     public synchronized Knowledge knowledge(long askedAt, long now) {
-        List<Group> groups = new ArrayList<>(groups(Set.of()));
-        if (!silentSince(askedAt).isEmpty()) {
-            groups.add(new Group(silentSince(askedAt), List.copyOf(recent.keySet())));
-        }
         return new Knowledge(
-                servers.keySet().stream().filter(name -> server(name).isWatched).toList(),
+                servers.keySet().stream()
+                        .filter(name -> hasKeptRunning(name, now, askedAt))
+                        .toList(),
+                silentSince(askedAt),
                 recent.keySet().stream().filter(chunk -> !isLocked(chunk, now)).toList(),
                 recent.keySet().stream().filter(chunk -> isLocked(chunk, now)).toList(),
-                groups);
+                groups(Set.of()),
+                List.copyOf(abandoned));
     }
 
     /** A chunkserver that is excluded as a source counts as suspect, because the next agent knows only the groups. */
@@ -422,13 +446,68 @@ public final class SuspectCopies {
         }
     }
 
-    /** Adds what another agent knows. A chunkserver that only it has watched counts as watched until now. */
+    /**
+     * Adds what another agent knows. A chunkserver that only it has watched counts as watched until now, and a silent
+     * one as interrupted.
+     */
     public synchronized void merge(Knowledge other, long now) {
-        for (String name : other.watched()) {
-            if (server(name).answeredAt == NEVER) {
-                answered(name, now);
+        Stream.concat(other.watched().stream(), other.silent().stream())
+                .filter(name -> server(name).answeredAt == NEVER)
+                .forEach(name -> answered(name, now));
+        addWritesAndSuspects(other, now);
+        for (String name : other.silent()) {
+            suspectAll(name, other.unlocked());
+            suspectAll(name, other.locked());
+        }
+        other.abandoned().forEach(this::addAbandoned);
+    }
+
+    /** Returns the question to which {@link #adopt} takes the reply. Call this before the request is sent. */
+    public synchronized Question question(long now) {
+        return new Question(
+                now,
+                results,
+                servers.keySet().stream()
+                        .filter(name -> server(name).isWatched)
+                        .collect(Collectors.toMap(name -> name, this::chunksOn)));
+    }
+
+    /**
+     * Takes over the results of the leader's checks. A late reply is harmless. It is ignored after any newer result,
+     * and clears copies only on a chunkserver that this agent has watched ever since the question, and that has
+     * answered the leader after it.
+     */
+    public synchronized void adopt(Question question, Knowledge leader, long now) {
+        if (question.results() != results) {
+            return;
+        }
+        results++;
+        Set<Long> written = new HashSet<>(leader.unlocked());
+        written.addAll(leader.locked());
+        Map<Long, List<String>> remaining = new HashMap<>();
+        leader.suspects().forEach(group -> group.chunks().forEach(chunk -> remaining.put(chunk, group.servers())));
+        addWritesAndSuspects(leader, now);
+        for (String name : leader.watched()) {
+            if (!hasKeptRunning(name, question.askedAt(), NEVER)) {
+                continue;
+            }
+            for (long chunk : question.chunks().getOrDefault(name, List.of())) {
+                if (remaining.getOrDefault(chunk, List.of()).contains(name)) {
+                    continue;
+                }
+                if (written.contains(chunk)) {
+                    clearEqual(name, chunk, now);
+                } else {
+                    clear(name, chunk);
+                }
             }
         }
+        abandoned.clear();
+        leader.abandoned().forEach(this::addAbandoned);
+    }
+
+    @GuardedBy("this")
+    private void addWritesAndSuspects(Knowledge other, long now) {
         other.unlocked().stream().filter(chunk -> !isRecent(chunk)).forEach(chunk -> written(chunk, false, now, now));
         other.locked().stream().filter(chunk -> !isRecent(chunk)).forEach(chunk -> written(chunk, true, now, now));
         for (Group group : other.suspects()) {

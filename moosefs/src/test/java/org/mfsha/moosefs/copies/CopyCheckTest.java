@@ -280,6 +280,66 @@ final class CopyCheckTest {
     }
 
     @Test
+    void standbyRepairsTheLeadersCopyFromOneThatTheLeaderHasJustRepaired() {
+        writeTo("a", "b");
+        site.cutPower("a");
+        assertThat(site.admit("a")).containsExactly(Outcome.REPAIRED);
+        site.cutPower("b");
+        site.takeOver();
+
+        assertThat(site.suspects.chunksOn("a")).isEmpty();
+        assertThat(site.admit("b")).containsExactly(Outcome.REPAIRED);
+        assertCurrent("a", "b");
+    }
+
+    @Test
+    void lateReplyOfTheLeaderClearsNothingAfterAFurtherPowerFailure() {
+        writeTo("a", "b");
+        site.cutPower("a");
+        site.boot("a");
+        assertThat(site.check("a", CHUNK)).isEqualTo(Outcome.REPAIRED);
+        Runnable reply = site.askLeader();
+        site.cutPower("a");
+        site.boot("a");
+        reply.run();
+        site.takeOver();
+
+        assertThat(site.admit("a")).containsExactly(Outcome.REPAIRED);
+    }
+
+    @Test
+    void standbyKeepsSuspectingAChunkserverThatHasNotAnsweredTheLeader() {
+        writeTo("a", "b");
+        site.server("a").isUp = false;
+        site.standby.interrupted("a");
+        site.standby.answered("a", ++site.now);
+        site.askLeader().run();
+        assertThat(site.standby.chunksOn("a")).containsExactly(CHUNK);
+
+        site.server("a").isUp = true;
+        site.askLeader().run();
+        assertThat(site.standby.chunksOn("a")).isEmpty();
+    }
+
+    @Test
+    void standbyLearnsWhichChunksTheLeaderHasLeftDifferent() {
+        writeTo("a", "b");
+        site.disconnect("a");
+        site.cutPower("b");
+        site.admit("a");
+        site.admit("b");
+        site.pass(Duration.ofNanos(CopyCheck.QUIET_NANOS));
+        assertThat(site.check("b", CHUNK)).isEqualTo(Outcome.UNDECIDABLE);
+        site.askLeader().run();
+        site.takeOver();
+
+        site.write(CHUNK, 1);
+        site.disconnect("a");
+        assertThat(site.admit("a")).containsExactly(Outcome.DISPUTED);
+        assertCurrent("a");
+    }
+
+    @Test
     void tablesAreBoundedAndRemovedChunkserverIsForgotten() {
         site.cutPower("a");
         for (long chunk = 0; chunk <= SuspectCopies.MAX_SUSPECT; chunk++) {
@@ -294,7 +354,7 @@ final class CopyCheckTest {
         assertThat(site.suspects.servers()).containsExactly("b", "c");
     }
 
-    /** Clients write between any two requests of a check, agents restart, and repairs arrive again at any time. */
+    /** Clients write between any two requests of a check, agents restart or take over, and messages arrive late. */
     @Test
     void validCopiesHaveAllConfirmedWritesIfOneHostFailsAtATime() {
         int repairs = 0;
@@ -332,7 +392,7 @@ final class CopyCheckTest {
 
     private static void live(ModelSite model, SplittableRandom random, int seed) {
         for (int step = random.nextInt(12); step > 0; step--) {
-            switch (random.nextInt(8)) {
+            switch (random.nextInt(11)) {
                 case 0 -> model.pass(Duration.ofSeconds(random.nextInt(1, 150)));
                 case 1 -> model.pass(Duration.ofSeconds(1));
                 case 2 -> model.restartAgent(model.suspects.knowledge(0, model.now));
@@ -343,6 +403,9 @@ final class CopyCheckTest {
                                 .run();
                     }
                 }
+                case 4 -> model.takeOver();
+                case 5 -> model.pendingReply = model.askLeader();
+                case 6 -> model.deliverReply();
                 default -> model.write(random.nextInt(3), random.nextInt(ModelSite.BLOCKS));
             }
             assertValidCopiesAreCurrent(model, seed);

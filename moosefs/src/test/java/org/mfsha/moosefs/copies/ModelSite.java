@@ -15,7 +15,7 @@ import org.mfsha.moosefs.copies.CopyCheck.Outcome;
 import org.mfsha.moosefs.wire.ChunkCopies;
 
 /**
- * Models mfsmaster's versions, chunkservers with page caches, and the agent that watches them. A chunk has two blocks,
+ * Models mfsmaster's versions, chunkservers with page caches, and the agents that watch them. A chunk has two blocks,
  * and a block's number is also its checksum.
  */
 final class ModelSite implements CopyCheck.Site {
@@ -27,11 +27,17 @@ final class ModelSite implements CopyCheck.Site {
     SuspectCopies suspects = new SuspectCopies();
     CopyCheck check = new CopyCheck(suspects);
 
+    /** Sees the same writes and interruptions as the leader, and checks nothing. */
+    SuspectCopies standby = new SuspectCopies();
+
     /** Runs before each request of a check, as a concurrent client or fault does. */
     Runnable beforeRequest = () -> {};
 
     /** The repairs that were sent, which the network may deliver again much later. */
     final List<Runnable> sentRepairs = new ArrayList<>();
+
+    /** A reply of the leader that has not arrived yet. The standby sends no other request meanwhile. */
+    Runnable pendingReply = () -> {};
 
     long now;
     private String checked = "";
@@ -87,8 +93,12 @@ final class ModelSite implements CopyCheck.Site {
     ModelSite(String... names) {
         for (String name : names) {
             servers.put(name, new Server());
-            suspects.answered(name, 0);
+            agents().forEach(agent -> agent.answered(name, 0));
         }
+    }
+
+    private List<SuspectCopies> agents() {
+        return List.of(suspects, standby);
     }
 
     Server server(String name) {
@@ -125,7 +135,7 @@ final class ModelSite implements CopyCheck.Site {
             chunk.version += chunk.needsIncrease ? 1 : 0;
             chunk.needsIncrease = false;
             chunk.confirmed[block] = ++lastValue;
-            suspects.written(id, true, now, now);
+            agents().forEach(agent -> agent.written(id, true, now, now));
             for (String holder : holders) {
                 copy(holder, id).version = chunk.version;
                 store(copy(holder, id), block, lastValue);
@@ -135,7 +145,7 @@ final class ModelSite implements CopyCheck.Site {
 
     void write(long id, int block) {
         startWrite(id, block);
-        suspects.written(id, false, now, now);
+        agents().forEach(agent -> agent.written(id, false, now, now));
     }
 
     private void store(Copy copy, int block, int value) {
@@ -163,18 +173,18 @@ final class ModelSite implements CopyCheck.Site {
                 }
             }
             if (each.getValue().isUp) {
-                suspects.answered(each.getKey(), now);
+                agents().forEach(agent -> agent.answered(each.getKey(), now));
             }
-            suspects.listed(each.getKey(), !each.getValue().isRegistered, now);
+            agents().forEach(agent -> agent.listed(each.getKey(), !each.getValue().isRegistered, now));
         }
-        suspects.expire(now);
+        agents().forEach(agent -> agent.expire(now));
     }
 
     /** Disconnects a chunkserver, as a restart or a network failure does. */
     void disconnect(String name) {
         server(name).isUp = false;
         setRegistered(name, false);
-        suspects.interrupted(name);
+        agents().forEach(agent -> agent.interrupted(name));
     }
 
     void cutPower(String name) {
@@ -194,7 +204,8 @@ final class ModelSite implements CopyCheck.Site {
 
     void boot(String name) {
         server(name).isUp = true;
-        suspects.answered(name, now++);
+        agents().forEach(agent -> agent.answered(name, now));
+        now++;
     }
 
     /** Boots a chunkserver, and lets it register after the check. Returns the outcomes. */
@@ -208,8 +219,33 @@ final class ModelSite implements CopyCheck.Site {
             }
             outcomes.add(outcome);
         }
+        askLeader().run();
         setRegistered(name, true);
         return outcomes;
+    }
+
+    /** Lets the leader reply to the standby, and returns the arrival of that reply. */
+    Runnable askLeader() {
+        deliverReply();
+        SuspectCopies asking = standby;
+        SuspectCopies.Question question = asking.question(++now);
+        pass(Duration.ZERO);
+        SuspectCopies.Knowledge reply = suspects.knowledge(now, now);
+        now++;
+        return () -> asking.adopt(question, reply, now);
+    }
+
+    void deliverReply() {
+        pendingReply.run();
+        pendingReply = () -> {};
+    }
+
+    /** Makes the standby the leader. A new agent becomes its standby. */
+    void takeOver() {
+        suspects = standby;
+        check = new CopyCheck(suspects);
+        standby = new SuspectCopies();
+        standby.merge(suspects.knowledge(0, now), now);
     }
 
     /** Returns {@link Outcome#BUSY} after a failure too. */

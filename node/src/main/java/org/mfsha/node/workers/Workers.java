@@ -3,6 +3,7 @@ package org.mfsha.node.workers;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -12,6 +13,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.mfsha.linux.ProcessProtection;
 
 /**
@@ -172,6 +174,25 @@ public final class Workers {
             startOrRetry(name, Level.WARNING, () -> builder.start(once));
         }
         return thread;
+    }
+
+    /**
+     * Runs a task for each item in a virtual thread, and waits until all have ended or the time has passed. Those that
+     * have not ended then continue.
+     */
+    public static <T> void runAll(String name, List<T> items, Duration timeout, Consumer<T> task)
+            throws InterruptedException {
+        var running = new CountDownLatch(items.size());
+        for (T item : items) {
+            startVirtual(name, () -> {
+                try {
+                    task.accept(item);
+                } finally {
+                    running.countDown();
+                }
+            });
+        }
+        var _ = running.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     /**

@@ -157,6 +157,7 @@ public final class Admission {
             var _ = verifier.handoff().awaitLoaded(HANDOFF_TIMEOUT);
             if (suspects.servers().contains(server)) {
                 hold.await();
+                hold.announce();
             }
         } while (!admit(server, checked));
         hold.log();
@@ -216,7 +217,7 @@ public final class Admission {
         private final Map<Long, Outcome> outcomes = new HashMap<>();
         private long progressAt = startedAt;
         private long confirmedAt = startedAt;
-        private boolean isAnnounced;
+        private boolean isLogged;
 
         Hold(String server) {
             this.server = server;
@@ -277,8 +278,8 @@ public final class Admission {
             if (chunks.isEmpty()) {
                 return true;
             }
-            if (!isAnnounced) {
-                isAnnounced = true;
+            if (!isLogged) {
+                isLogged = true;
                 LOG.log(
                         Level.INFO,
                         "chunkserver {0} may have lost writes to {1} chunks; checking them before it registers",
@@ -321,8 +322,14 @@ public final class Admission {
             }
         }
 
+        void announce() throws InterruptedException {
+            if (!outcomes.isEmpty()) {
+                verifier.results().announce(server);
+            }
+        }
+
         void log() {
-            if (isAnnounced) {
+            if (isLogged) {
                 LOG.log(
                         Level.INFO,
                         "admitted chunkserver {0} after {1} ms: checked {2} chunks, repaired {3} copies",

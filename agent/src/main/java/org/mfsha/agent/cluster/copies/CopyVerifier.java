@@ -5,7 +5,6 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,13 +16,11 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.network.requests.RequestHandlers;
 import org.mfsha.agent.network.requests.Requester;
 import org.mfsha.agent.network.requests.Requests;
-import org.mfsha.core.NodeId;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.copies.CopyCheck;
 import org.mfsha.moosefs.copies.CopyCheck.Outcome;
@@ -38,7 +35,7 @@ import org.mfsha.node.workers.Workers;
 
 /**
  * Maintains a candidate's {@link SuspectCopies} in every role: follows the changelog, watches the chunkservers, and
- * checks their suspect copies in the background. Thread-safe.
+ * checks their suspect copies in the background. A standby adopts the leader's results instead. Thread-safe.
  */
 public final class CopyVerifier {
     static final Duration INTERVAL = Duration.ofSeconds(1);
@@ -51,7 +48,7 @@ public final class CopyVerifier {
      */
     private static final int MAX_PAUSE_ROUNDS = 16;
 
-    private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(10);
+    static final Duration REPLY_TIMEOUT = Duration.ofSeconds(10);
 
     /** Each worker has a buffer of 64 KiB for every chunkserver. Admissions never wait for the background. */
     private final Semaphore admissionWorkers = new Semaphore(8);
@@ -61,22 +58,32 @@ public final class CopyVerifier {
     private final KnownChunkservers known;
     private final SuspectCopies suspects = new SuspectCopies();
     private final CopyCheck check = new CopyCheck(suspects);
+    private final Candidates candidates;
     private final Handoff handoff;
+    private final LeaderResults results;
     private final Map<String, Watch> watches = new ConcurrentHashMap<>();
     private final Set<String> followed = ConcurrentHashMap.newKeySet();
     private final Set<String> held = ConcurrentHashMap.newKeySet();
     private final Map<String, Long> unverified = new ConcurrentHashMap<>();
     private final long startedAt = BootClock.nanos();
 
-    /** @param peers supplies the other nodes that have a replica */
-    public CopyVerifier(Path dataPath, KnownChunkservers known, Requester requester, Supplier<List<NodeId>> peers) {
+    public CopyVerifier(Path dataPath, KnownChunkservers known, Requester requester, Candidates candidates) {
         this.known = known;
-        this.handoff = new Handoff(suspects, SuspectFile.in(dataPath), requester, peers);
+        this.candidates = candidates;
+        this.handoff = new Handoff(suspects, SuspectFile.in(dataPath), requester, candidates);
+        this.results = new LeaderResults(suspects, requester, candidates);
     }
 
-    /** Registers the handler of {@link Requests#SUSPECT_COPIES}. The latch ends its waits. */
-    public void addHandlers(RequestHandlers handlers, CountDownLatch stop) {
-        handlers.addSlow(Requests.SUSPECT_COPIES, REPLY_TIMEOUT, _ -> handoff.reply(stop));
+    /** Registers the handlers of {@link Requests#SUSPECT_COPIES} and {@link Requests#ADOPT_CHECK}. */
+    public void addHandlers(RequestHandlers handlers) {
+        handlers.addSlow(Requests.SUSPECT_COPIES, REPLY_TIMEOUT, _ -> handoff.reply(this::watch));
+        handlers.addSlow(Requests.ADOPT_CHECK, REPLY_TIMEOUT, checked -> {
+            if (suspects.count(checked.server()) > 0) {
+                var _ = watch(checked.server()).confirm(); // It may have returned since the last attempt.
+            }
+            results.adopt(BootClock.nanos());
+            return Requests.EMPTY;
+        });
     }
 
     /** Starts the threads, which run until the latch is released. */
@@ -147,17 +154,26 @@ public final class CopyVerifier {
             throws InterruptedException {
         int rounds = 0;
         long answering = 0;
+        boolean isLeader = false;
         while (!stop.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS) && isCurrent.getAsBoolean()) {
             long before = answering;
             Set<String> members = members(List.of());
             answering = members.stream().filter(this::answers).count();
-            boolean isDue =
-                    answers(server) && members.contains(server) && !held.contains(server) && suspects.count(server) > 0;
-            if (!isDue || answering != before) {
+            boolean wasLeader = isLeader;
+            isLeader = candidates.isLeader();
+            boolean isDue = answers(server)
+                    && suspects.count(server) > 0
+                    && (!isLeader || (members.contains(server) && !held.contains(server)));
+            if (!isDue || answering != before || isLeader != wasLeader) {
                 rounds = 0;
                 unverified.remove(server);
             }
-            if (isDue && (Integer.bitCount(++rounds) == 1 || rounds % MAX_PAUSE_ROUNDS == 0)) {
+            if (!isDue || (Integer.bitCount(++rounds) > 1 && rounds % MAX_PAUSE_ROUNDS > 0)) {
+                continue;
+            }
+            if (!isLeader) {
+                results.adopt(BootClock.nanos() - INTERVAL.toNanos()); // One reply covers all chunkservers.
+            } else {
                 List<Long> chunks = suspects.chunksOn(server);
                 Map<Long, Outcome> outcomes = pass(server, chunks, members, () -> false);
                 long left = chunks.stream()
@@ -170,16 +186,11 @@ public final class CopyVerifier {
 
     /** Contacts those of the chunkservers that this agent has not tried yet, because it has just started. */
     void contact(List<String> servers) throws InterruptedException {
-        List<Thread> attempts = new ArrayList<>();
-        for (String server : servers) {
-            Watch watch = watch(server);
-            if (!watch.wasTried()) {
-                attempts.add(Workers.startVirtual("contact-chunkserver", watch::confirm));
-            }
-        }
-        for (Thread attempt : attempts) {
-            attempt.join(); // Each has a timeout.
-        }
+        List<Watch> untried = servers.stream()
+                .map(this::watch)
+                .filter(watch -> !watch.wasTried())
+                .toList();
+        Workers.runAll("contact-chunkserver", untried, REPLY_TIMEOUT, Watch::confirm);
     }
 
     /**
@@ -229,6 +240,10 @@ public final class CopyVerifier {
 
     Handoff handoff() {
         return handoff;
+    }
+
+    LeaderResults results() {
+        return results;
     }
 
     KnownChunkservers known() {

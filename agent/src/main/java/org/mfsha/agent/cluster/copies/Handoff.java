@@ -4,17 +4,15 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.mfsha.agent.network.requests.Requester;
 import org.mfsha.agent.network.requests.Requests;
-import org.mfsha.core.NodeId;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.copies.SuspectCopies;
 import org.mfsha.moosefs.copies.SuspectCopies.Group;
@@ -30,10 +28,8 @@ final class Handoff {
     private static final Logger LOG = System.getLogger(Handoff.class.getName());
     private static final Duration SAVE_INTERVAL = Duration.ofSeconds(2);
 
-    /** A chunkserver that has not answered by then is reported as if it had been interrupted. */
-    private static final Duration CONFIRMATION_TIME = CopyVerifier.INTERVAL.multipliedBy(2);
-
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    /** A chunkserver that has not answered by then is reported as silent. */
+    private static final Duration CONFIRMATION_TIME = Duration.ofMillis(500);
 
     /** A peer that could not be reached at first may still have been running all the time. */
     private static final int ATTEMPTS = 15;
@@ -41,17 +37,20 @@ final class Handoff {
     private final SuspectCopies suspects;
     private final SuspectFile file;
     private final Requester requester;
-    private final Supplier<List<NodeId>> peers;
+    private final Candidates candidates;
     private final CountDownLatch loaded = new CountDownLatch(1);
 
     /** Whether this agent knows more than the files. Until then, it leaves its own unchanged, and reads the others. */
     private volatile boolean isCurrent;
 
-    Handoff(SuspectCopies suspects, SuspectFile file, Requester requester, Supplier<List<NodeId>> peers) {
+    /** Whether a running agent has replied, or none will. */
+    private volatile boolean hasKnowledge;
+
+    Handoff(SuspectCopies suspects, SuspectFile file, Requester requester, Candidates candidates) {
         this.suspects = suspects;
         this.file = file;
         this.requester = requester;
-        this.peers = peers;
+        this.candidates = candidates;
     }
 
     /** Records that this agent has heard from an mfsmaster, so that the files may become outdated. */
@@ -61,7 +60,7 @@ final class Handoff {
 
     /** Obtains the knowledge, and then keeps the file current until the latch is released. */
     void run(CountDownLatch stop) throws InterruptedException {
-        boolean hasKnowledge = fetch(true);
+        hasKnowledge = fetch(true);
         loaded.countDown();
         long saved = -1;
         int attempts = 0;
@@ -88,19 +87,13 @@ final class Handoff {
     /** Returns whether a running agent has replied. Its knowledge is better than that of any file. */
     private boolean fetch(boolean usesFiles) throws InterruptedException {
         Queue<Requests.Suspects> replies = new ConcurrentLinkedQueue<>();
-        List<Thread> threads = new ArrayList<>();
-        for (NodeId peer : peers.get()) {
-            threads.add(Workers.startVirtual("fetch-suspect-copies", () -> {
-                try {
-                    replies.add(requester.call(peer, Requests.SUSPECT_COPIES, Requests.EMPTY));
-                } catch (IOException e) {
-                    LOG.log(Level.DEBUG, "could not fetch the suspect copies from {0}: {1}", peer, e.getMessage());
-                }
-            }));
-        }
-        for (Thread thread : threads) {
-            thread.join(); // Each request has a timeout.
-        }
+        Workers.runAll("fetch-suspect-copies", candidates.peers(), CopyVerifier.REPLY_TIMEOUT, peer -> {
+            try {
+                replies.add(requester.call(peer, Requests.SUSPECT_COPIES, Requests.EMPTY));
+            } catch (IOException e) {
+                LOG.log(Level.DEBUG, "could not fetch the suspect copies from {0}: {1}", peer, e.getMessage());
+            }
+        });
         boolean hasCurrent = replies.stream().anyMatch(Requests.Suspects::isCurrent);
         if (hasCurrent) {
             replies.stream()
@@ -124,24 +117,25 @@ final class Handoff {
 
     private Requests.Suspects stored() {
         try {
-            return new Requests.Suspects(Knowledge.stored(file.read()), false, file.storedAt());
+            return new Requests.Suspects(Knowledge.stored(file.read()), false, file.storedAt(), false);
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not read the suspect chunk copies: {0}", Failures.message(e));
-            return new Requests.Suspects(Knowledge.stored(List.of()), false, 0);
+            return new Requests.Suspects(Knowledge.stored(List.of()), false, 0, false);
         }
     }
 
     /** Replies to {@link Requests#SUSPECT_COPIES}, when it is known which chunkservers still answer. */
-    Requests.Suspects reply(CountDownLatch stop) throws InterruptedException {
+    Requests.Suspects reply(Function<String, Watch> watches) throws InterruptedException {
         if (loaded.getCount() > 0 || !isCurrent) {
             return stored();
         }
         long askedAt = BootClock.nanos();
-        while (!suspects.silentSince(askedAt).isEmpty() && BootClock.nanos() - askedAt < CONFIRMATION_TIME.toNanos()) {
-            if (stop.await(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) { // The watches report no event.
-                break;
-            }
-        }
-        return new Requests.Suspects(suspects.knowledge(askedAt, BootClock.nanos()), true, 0);
+        Workers.runAll(
+                "confirm-chunkserver",
+                suspects.silentSince(askedAt),
+                CONFIRMATION_TIME,
+                server -> watches.apply(server).confirm());
+        boolean isAuthoritative = hasKnowledge && candidates.isLeader();
+        return new Requests.Suspects(suspects.knowledge(askedAt, BootClock.nanos()), true, 0, isAuthoritative);
     }
 }

@@ -53,6 +53,10 @@ public final class Requests {
     public static final RequestType<Empty, Suspects> SUSPECT_COPIES =
             new RequestType<>("suspect-copies", Empty.class, Suspects.class);
 
+    /** Makes a standby fetch the leader's {@link #SUSPECT_COPIES}. It replies when it has adopted them. */
+    public static final RequestType<CheckedChunkserver, Empty> ADOPT_CHECK =
+            new RequestType<>("adopt-check", CheckedChunkserver.class, Empty.class);
+
     /** Fetches the data of MooseFS's charts, unless the client has its version. The file follows the reply. */
     public static final RequestType<Version, Version> FETCH_CHARTS =
             new RequestType<>("fetch-charts", Version.class, Version.class);
@@ -108,6 +112,7 @@ public final class Requests {
             RESERVATIONS,
             ABSENT_MOUNTS,
             SUSPECT_COPIES,
+            ADOPT_CHECK,
             FETCH_CHARTS,
             PROBE_CLIENT_PATH,
             PROBE_HOST,
@@ -180,8 +185,13 @@ public final class Requests {
      * A candidate's knowledge of suspect copies. Unless it is current, it comes from that node's file.
      *
      * @param storedAt when that file was written, in milliseconds since 1970; 0 without a file
+     * @param isAuthoritative whether the node is the leader, and has obtained the knowledge of the other candidates
      */
-    public record Suspects(SuspectCopies.Knowledge knowledge, boolean isCurrent, long storedAt) {}
+    public record Suspects(
+            SuspectCopies.Knowledge knowledge, boolean isCurrent, long storedAt, boolean isAuthoritative) {}
+
+    /** A chunkserver whose copies the leader has checked, as {@code ADDRESS:PORT}. */
+    public record CheckedChunkserver(String server) {}
 
     /** The literal IP addresses of a host, and the TCP ports at which it may respond. */
     public record ProbedHost(List<String> addresses, List<Integer> ports) {}

@@ -12,7 +12,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -102,12 +104,32 @@ final class AdmissionTest implements Admission.Master {
 
     @Test
     void agentThatStartsAfterThePowerFailureLearnsOfItFromItsPeer() throws Exception {
-        agentThatSawAWrite().addHandlers(peer, stop);
+        agentThatSawAWrite().addHandlers(peer);
         lost.reboot(OLD);
         CopyVerifier started = start(List.of(new NodeId("m1")));
 
         new Admission(started, this, stop).onHeld(lost.address(), 1, 1);
         Await.asserted("the admission", () -> assertThat(admitted).containsEntry(1L, NEW));
+    }
+
+    @Test
+    void standbyHasTheResultOfTheCheckBeforeTheChunkserverRegisters() throws Exception {
+        var toLeader = new RequestHandlers();
+        CopyVerifier standby = showWrite(start(toLeader, new Roles(List.of(), false)));
+        standby.handoff().setCurrent();
+        standby.addHandlers(peer);
+        directory = Files.createDirectory(directory.resolve("leader"));
+        CopyVerifier leader = showWrite(start(List.of(new NodeId("m2"))));
+        leader.addHandlers(toLeader);
+        lost.reboot(OLD);
+        assertThat(standby.watch(lost.name()).confirm()).isTrue();
+        assertThat(standby.suspects().chunksOn(lost.name())).containsExactly(7L);
+        var suspectedAtAdmission = new CompletableFuture<List<Long>>();
+        onAdmit = () -> suspectedAtAdmission.complete(standby.suspects().chunksOn(lost.name()));
+
+        new Admission(leader, this, stop).onHeld(lost.address(), 1, 1);
+        assertThat(suspectedAtAdmission.get(30, TimeUnit.SECONDS)).isEmpty();
+        assertThat(admitted).containsEntry(1L, NEW);
     }
 
     @Test
@@ -179,7 +201,7 @@ final class AdmissionTest implements Admission.Master {
 
     @Test
     void filesOfAgentsThatStartLaterAreUsed() throws Exception {
-        start(List.of()).addHandlers(peer, stop);
+        start(List.of()).addHandlers(peer);
         directory = Files.createDirectory(directory.resolve("later"));
         SuspectFile.in(directory).write(List.of(new Group(List.of(lost.name()), List.of(7L))));
 
@@ -191,7 +213,7 @@ final class AdmissionTest implements Admission.Master {
     void outdatedFileNamesNoSource() throws Exception {
         SuspectFile.in(directory).write(List.of(new Group(List.of(lost.name()), List.of(7L))));
         Files.setLastModifiedTime(directory.resolve("suspect-copies"), FileTime.fromMillis(1_000));
-        start(List.of()).addHandlers(peer, stop);
+        start(List.of()).addHandlers(peer);
         directory = Files.createDirectory(directory.resolve("later"));
         SuspectFile.in(directory).write(List.of(new Group(List.of(lost.name()), List.of(7L))));
         SuspectFile.in(directory).write(List.of());
@@ -286,7 +308,10 @@ final class AdmissionTest implements Admission.Master {
     }
 
     private CopyVerifier agentThatSawAWrite() throws InterruptedException {
-        CopyVerifier verifier = start(List.of());
+        return showWrite(start(List.of()));
+    }
+
+    private CopyVerifier showWrite(CopyVerifier verifier) {
         for (FakeChunkserver server : List.of(lost, survivor)) {
             server.value = NEW;
             assertThat(verifier.watch(server.name()).confirm()).isTrue();
@@ -298,7 +323,23 @@ final class AdmissionTest implements Admission.Master {
     }
 
     private CopyVerifier start(List<NodeId> peers) throws InterruptedException {
-        var verifier = new CopyVerifier(directory, new KnownChunkservers(), new InMemoryRequester(peer), () -> peers);
+        return start(peer, new Roles(peers, true));
+    }
+
+    private record Roles(List<NodeId> peers, boolean isLeader) implements Candidates {
+        @Override
+        public boolean isReachable(NodeId node) {
+            return true;
+        }
+
+        @Override
+        public Optional<NodeId> leader() {
+            return Optional.of(new NodeId("m1"));
+        }
+    }
+
+    private CopyVerifier start(RequestHandlers other, Roles roles) throws InterruptedException {
+        var verifier = new CopyVerifier(directory, new KnownChunkservers(), new InMemoryRequester(other), roles);
         verifier.start(stop);
         assertThat(verifier.handoff().awaitLoaded(Duration.ofSeconds(30))).isTrue();
         return verifier;
