@@ -77,6 +77,15 @@ public final class SlowPeers {
         }
     }
 
+    /** Returns whether an activity of the chunkservers is slowed. */
+    public static boolean slowsChunkservers(Lab lab) throws IOException {
+        if (!Files.exists(file(lab.spec()))) {
+            return false;
+        }
+        ByteBuffer limits = ByteBuffer.wrap(Files.readAllBytes(file(lab.spec())));
+        return limits.getLong(offset(Activity.DISKS)) != 0 || limits.getLong(offset(Activity.REPLIES)) != 0;
+    }
+
     /** Returns how often each activity has been delayed since the first call of {@link #set}. */
     public static Map<Activity, Long> delays(Lab lab) throws IOException {
         ByteBuffer content =

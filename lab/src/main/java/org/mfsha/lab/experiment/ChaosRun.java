@@ -24,6 +24,7 @@ import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabException;
 import org.mfsha.lab.PrivateNodeNetwork;
+import org.mfsha.lab.SlowPeers;
 import org.mfsha.lab.SurplusCopies;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.experiment.MovingService.Departure;
@@ -409,6 +410,7 @@ final class ChaosRun implements AutoCloseable {
                             .chunkserverHosts()
                             .contains(topology.host(active.planned().kind().role)),
                     topology.lab().chunkserverHosts().contains(topology.host(Role.LEADER)),
+                    SlowPeers.slowsChunkservers(topology.lab()),
                     powerOffs));
         }
 

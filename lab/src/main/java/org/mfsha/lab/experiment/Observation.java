@@ -55,6 +55,7 @@ record Observation(
      * @param host the host that had the fault's role
      * @param hasChunkserver whether the fault's host runs a chunkserver
      * @param smallSite whether the candidates are the chunkservers, so that a chunk often has only one current copy
+     * @param slowChunkservers whether the lab delays the chunkservers' writes or replies
      * @param powerOffNanos when candidates lost power since the injection started, oldest first
      */
     record InjectedFault(
@@ -66,6 +67,7 @@ record Observation(
             String host,
             boolean hasChunkserver,
             boolean smallSite,
+            boolean slowChunkservers,
             List<Long> powerOffNanos) {
         FaultKind kind() {
             return planned.kind();

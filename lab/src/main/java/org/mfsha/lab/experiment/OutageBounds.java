@@ -10,7 +10,8 @@ import org.mfsha.lab.experiment.Topology.Role;
 /**
  * Computes upper bounds on how long applications may stall in a round of faults. The bounds follow from the default
  * timing of the agents (docs/reference/manual.md) and of MooseFS's clients. Each is the sum of the delays that the
- * round's faults can cause, plus slack for a machine that runs the whole cluster on two CPUs.
+ * round's faults can cause, plus slack for a machine that runs the whole cluster on two CPUs. For a single fault, the
+ * sum without the slack is close to the worst case in the table of waits (docs/reference/benchmarks.md).
  */
 final class OutageBounds {
     private static final long DETECTION_MILLIS = 500;
@@ -34,11 +35,23 @@ final class OutageBounds {
      * Includes the detection time twice, because a leader that can send but not receive needs an additional one to be
      * detected.
      */
-    private static final long TAKEOVER_MILLIS =
-            2 * DETECTION_MILLIS + LEASE_MILLIS + MARGIN_MILLIS + CLIENT_RECONNECT_MILLIS;
+    private static final long TAKEOVER_MILLIS = 2 * DETECTION_MILLIS + LEASE_MILLIS + MARGIN_MILLIS;
 
-    /** The limit of a drain, and one round of the chunkservers' reconnections. The mounts reconnect at once. */
-    static final long SWITCHOVER_MILLIS = 1500 + 1000;
+    /** Applies if the mounts may have tried to reconnect before a new leader was serving. */
+    private static final long LATE_TAKEOVER_MILLIS = TAKEOVER_MILLIS + CLIENT_RECONNECT_MILLIS;
+
+    /**
+     * What file data and locks wait after a takeover: a chunkserver reconnects on a whole second (masterconn.c), and a
+     * mount resends its requests and its buffered appends (mastercomm.c, writedata.c; 4.59.2).
+     */
+    private static final long RECOVERY_MILLIS = 1000 + 1000;
+
+    /**
+     * Two mounts that append to one log take turns at its lock. The one that waits collects a block for each line, some
+     * hundreds in a round (writedata.c, WORKER_BUSY_NOJOBS_INCREASE_TIMEOUT, 4.59.2). A slowed chunkserver needs about
+     * 15 ms for each.
+     */
+    static final long APPEND_BACKLOG_MILLIS = 15_000;
 
     /**
      * After a "no copies" reply mfsmount waits 10 s (readdata.c, 3.0.117), and chunkservers reconnect on whole seconds.
@@ -75,9 +88,9 @@ final class OutageBounds {
 
     /**
      * Added per takeover with keepalived: two failed checks, 1 s apart, and up to four advertisement intervals
-     * (keepalived.conf.example).
+     * (keepalived.conf.example). The mounts try to reconnect meanwhile.
      */
-    private static final long KEEPALIVED_MILLIS = 2000 + 4000;
+    private static final long KEEPALIVED_MILLIS = 2000 + 4000 + CLIENT_RECONNECT_MILLIS;
 
     /** The start of an agent on the lab's machine, and two seconds to join the leader. */
     private static final long REJOIN_MILLIS = 3000 + 2000;
@@ -147,21 +160,27 @@ final class OutageBounds {
                 .mapToLong(fault -> expectedOutageMillis(fault) + strictMillis(fault))
                 .sum();
         long takeoverAfterPause =
-                hadTakeover && faults.stream().noneMatch(OutageBounds::mayCauseTakeover) ? TAKEOVER_MILLIS : 0;
+                hadTakeover && faults.stream().noneMatch(OutageBounds::mayCauseTakeover) ? LATE_TAKEOVER_MILLIS : 0;
         return expected + takeoverAfterPause + (hadTakeover ? replayMillis : 0) + MACHINE_SLACK_MILLIS;
     }
 
+    /** Returns the corresponding bound for file locks, which wait for the appends and writes of their mount. */
+    static long lockMillis(List<InjectedFault> faults, boolean hadTakeover, long replayMillis) {
+        return metadataMillis(faults, hadTakeover, replayMillis) + (hadTakeover ? RECOVERY_MILLIS : 0);
+    }
+
     /**
-     * Returns the corresponding bound for data operations. These must also wait for chunkservers to reconnect after a
-     * takeover, and for frozen chunkservers to resume.
+     * Returns the corresponding bound for data operations. These must also wait for chunkservers that reconnect late
+     * after a takeover, and for frozen chunkservers to resume.
      */
     static long dataMillis(List<InjectedFault> faults, boolean hadTakeover, long replayMillis) {
         long chunkservers = faults.stream()
                 .filter(InjectedFault::disablesChunkserver)
                 .mapToLong(fault -> durationMillis(fault) + NO_COPIES_MILLIS)
                 .sum();
-        return metadataMillis(faults, hadTakeover, replayMillis)
-                + (hadTakeover ? CHUNKSERVER_WAIT_MILLIS : 0)
+        boolean mayBeLate = hadTakeover && faults.stream().anyMatch(OutageBounds::mayDelayChunkserver);
+        return lockMillis(faults, hadTakeover, replayMillis)
+                + (mayBeLate ? CHUNKSERVER_WAIT_MILLIS - RECOVERY_MILLIS : 0)
                 + (faults.stream().anyMatch(OutageBounds::restartsAllAgents) ? UNKNOWN_OUTAGE_MILLIS : 0)
                 + chunkservers;
     }
@@ -222,6 +241,15 @@ final class OutageBounds {
         return fault.planned().kind().outage == Outage.REFUSAL;
     }
 
+    /** Returns whether a chunkserver may reconnect at another time than right after a takeover. */
+    static boolean mayDelayChunkserver(InjectedFault fault) {
+        return fault.disablesChunkserver()
+                || switch (fault.kind().outage) {
+                    case NONE, TAKEOVER, HANG -> false;
+                    case PAUSE, REFUSAL, TWO_TAKEOVERS, PAUSE_AND_TAKEOVER -> true;
+                };
+    }
+
     /** Returns whether no agent keeps running through the fault. */
     static boolean restartsAllAgents(InjectedFault fault) {
         return fault.planned().kind() == FaultKind.AGENTS_RESTARTED
@@ -257,9 +285,9 @@ final class OutageBounds {
             case PAUSE -> 2 * durationMillis(fault);
             case REFUSAL -> CLIENT_RECONNECT_MILLIS;
             case TAKEOVER -> TAKEOVER_MILLIS;
-            case TWO_TAKEOVERS -> 2 * TAKEOVER_MILLIS;
+            case TWO_TAKEOVERS -> TAKEOVER_MILLIS + LATE_TAKEOVER_MILLIS;
             case HANG -> HANG_MILLIS + TAKEOVER_MILLIS;
-            case PAUSE_AND_TAKEOVER -> 2 * durationMillis(fault) + TAKEOVER_MILLIS;
+            case PAUSE_AND_TAKEOVER -> 2 * durationMillis(fault) + LATE_TAKEOVER_MILLIS;
         };
     }
 

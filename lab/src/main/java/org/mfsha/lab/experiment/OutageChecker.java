@@ -30,6 +30,7 @@ final class OutageChecker {
     private final List<InjectedFault> faults;
     private final Verdict verdict;
     private final long metadataMillis;
+    private final long lockMillis;
     private final long dataMillis;
 
     /** A wait that is added to a bound if the symptom fits, and if a fault permits the case. */
@@ -42,6 +43,7 @@ final class OutageChecker {
         this.verdict = verdict;
         boolean hadTakeover = observation.hadExpectedTakeover();
         this.metadataMillis = OutageBounds.metadataMillis(faults, hadTakeover, replayMillis);
+        this.lockMillis = OutageBounds.lockMillis(faults, hadTakeover, replayMillis);
         this.dataMillis = OutageBounds.dataMillis(faults, hadTakeover, replayMillis);
     }
 
@@ -52,17 +54,24 @@ final class OutageChecker {
      */
     void check(boolean hasSharedLock) {
         checkLoad("metadata", observation.metadata(), metadataMillis);
-        checkLoad("data", observation.data(), dataMillis, lostWriteEnd());
+        checkLoad(
+                "data",
+                observation.data(),
+                dataMillis,
+                lostWriteEnd(),
+                backlog(observation.data().slowestNanos()));
         for (SlowOperation slow : observation.slowDataOperations()) {
             checkBound(
                     slow.completion().operation() + " took ",
                     slow.completion().nanos(),
                     dataMillis,
                     lostWriteEnd(),
+                    backlog(slow.completion().nanos()),
                     missedWakeUp(slow.completion().operation().path().contains("-shared")),
                     orphanedLock(slow.hasOrphanedLock()));
         }
-        checkSlowestOperation(observation.locks(), metadataMillis);
+        checkSlowestOperation(
+                observation.locks(), lockMillis, backlog(observation.locks().slowestNanos()));
         observation.jobs().slowestMillis().forEach((job, millis) -> checkJob(job, millis * 1_000_000, hasSharedLock));
     }
 
@@ -81,12 +90,19 @@ final class OutageChecker {
             checkBound(subject, nanos, dataMillis, orphanedLock(true));
         } else if (hasSharedLock && WRITING_JOBS.contains(job)) {
             var snapshot = new Extension(Permitted.SNAPSHOT_LOCK, InheritedState.MAX_WRITE_SECONDS * 1_000, true);
-            checkBound(subject, nanos, dataMillis, snapshot, lostWriteEnd());
+            checkBound(subject, nanos, dataMillis, snapshot, lostWriteEnd(), backlog(nanos));
         } else if (hitsNodeWithChunkserver && WRITING_JOBS.contains(job)) {
             // Only the appends have chunks with several writers.
-            checkBound(subject, nanos, dataMillis, lostWriteEnd(), missedWakeUp(job.startsWith("appends")));
+            checkBound(
+                    subject,
+                    nanos,
+                    dataMillis,
+                    lostWriteEnd(),
+                    backlog(nanos),
+                    missedWakeUp(job.startsWith("appends")));
         } else if (WRITING_JOBS.contains(job) && faults.stream().noneMatch(OutageBounds::mayOrphanChunkLock)) {
-            checkBound(subject, nanos, dataMillis, lostWriteEnd(), missedWakeUp(!job.equals(INBOX_JOB)));
+            checkBound(
+                    subject, nanos, dataMillis, lostWriteEnd(), backlog(nanos), missedWakeUp(!job.equals(INBOX_JOB)));
         }
     }
 
@@ -95,6 +111,15 @@ final class OutageChecker {
                 Permitted.LOST_WRITE_END,
                 OutageBounds.LOST_WRITE_END_MILLIS,
                 !observation.missing().isEmpty());
+    }
+
+    /** Applies only to a wait that the appends have had too. */
+    private Extension backlog(long nanos) {
+        long appendMillis = observation.jobs().slowestMillis("appends");
+        return new Extension(
+                Permitted.APPEND_BACKLOG,
+                OutageBounds.APPEND_BACKLOG_MILLIS,
+                nanos / 1_000_000 <= appendMillis + OutageBounds.MACHINE_SLACK_MILLIS);
     }
 
     private static Extension missedWakeUp(boolean fitsSymptom) {

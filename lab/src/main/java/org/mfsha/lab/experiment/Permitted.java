@@ -74,7 +74,13 @@ enum Permitted {
     MISSED_WAKE_UP(
             MOOSEFS,
             "the second writer of a chunk waits 30 s longer after a chunkserver has reconnected",
-            fault -> fault.kind().outage != Outage.NONE || fault.disablesChunkserver()),
+            OutageBounds::mayDelayChunkserver),
+    APPEND_BACKLOG(
+            DESIGN,
+            "after a crash, appends and what depends on them wait 15 s while slowed chunkservers store older appends",
+            fault -> fault.slowChunkservers()
+                    && OutageBounds.mayReplaceLeader(fault)
+                    && fault.kind() != FaultKind.SWITCHOVER),
     LOST_WRITE_END(
             DEFECT, "an append waits 20 s longer, because a takeover has lost the end of a write", Permitted::mayLose),
     SNAPSHOT_LOCK(

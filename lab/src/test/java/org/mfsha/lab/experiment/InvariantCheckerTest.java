@@ -470,6 +470,19 @@ class InvariantCheckerTest {
     }
 
     @Test
+    void permitsLongWaitAfterACrashOnlyBehindAppendsToSlowedChunkservers() {
+        scenario.slowestMillis = Map.of("appends-chaos", 12_000L, "images-chaos", 12_000L);
+        assertThat(violations(FaultKind.MASTER_KILLED)).containsOnly(Rule.OUTAGE_IS_BOUNDED);
+
+        scenario.slowChunkservers = true;
+        assertThat(violations(FaultKind.MASTER_KILLED)).isEmpty();
+        assertThat(violations(FaultKind.SWITCHOVER)).containsOnly(Rule.OUTAGE_IS_BOUNDED);
+
+        scenario.slowestMillis = Map.of("appends-chaos", 2_000L, "images-chaos", 12_000L);
+        assertThat(violations(FaultKind.MASTER_KILLED)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+    }
+
+    @Test
     void allowsForResetChunkserversOnlyAtASmallSite() {
         scenario.takeovers = List.of();
         scenario.slowOperations = List.of(slow("g", 11, false));
@@ -521,10 +534,10 @@ class InvariantCheckerTest {
     @Test
     void boundsUnrelatedJobsExceptOnCandidates() {
         scenario.slowestMillis =
-                Map.of("unrelated-service", 5000L, "unrelated-client1", 8000L, "unrelated-m2", 77_000L);
+                Map.of("unrelated-service", 5000L, "unrelated-client1", 4000L, "unrelated-m2", 77_000L);
         assertThat(violations(FaultKind.HOST_LOST_WITH_SERVICE)).isEmpty();
 
-        scenario.slowestMillis = Map.of("unrelated-service", 5001L, "unrelated-client1", 9000L);
+        scenario.slowestMillis = Map.of("unrelated-service", 5001L, "unrelated-client1", 5000L);
         assertThat(violations(FaultKind.HOST_LOST_WITH_SERVICE))
                 .containsExactly(Rule.OUTAGE_IS_BOUNDED, Rule.OUTAGE_IS_BOUNDED);
     }
@@ -636,7 +649,7 @@ class InvariantCheckerTest {
     @ParameterizedTest
     @ValueSource(strings = {"inbox-chaos", "unrelated-remote"})
     void rejectsJobThatWaitsLongAfterAShortCut(String job) {
-        scenario.slowestMillis = Map.of(job, 10_000L);
+        scenario.slowestMillis = Map.of(job, 6_000L);
         assertThat(violations(FaultKind.CLIENT_MISSES_CRASH)).isEmpty();
 
         scenario.slowestMillis = Map.of(job, 30_000L);
@@ -750,6 +763,7 @@ class InvariantCheckerTest {
         private boolean hasSharedLock;
         private boolean hasChunkserver;
         private boolean smallSite;
+        private boolean slowChunkservers;
         private List<Long> powerOffs = List.of(FAULT_EFFECTIVE);
         private long stallNanos = SECOND;
         private long worstNanos = SECOND;
@@ -798,6 +812,7 @@ class InvariantCheckerTest {
                             "m1",
                             hasChunkserver,
                             smallSite,
+                            slowChunkservers,
                             powerOffs)),
                     faultEnd,
                     metadata,
