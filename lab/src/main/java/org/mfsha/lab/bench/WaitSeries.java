@@ -17,6 +17,7 @@ import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.SmallSite;
 import org.mfsha.lab.bench.Trial.Tool;
 import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.DaemonPriority;
 
 /**
  * Runs the {@link WaitTrial}s of one site, with the faults in turn. The trials of mfsha share a cluster as long as it
@@ -72,12 +73,9 @@ final class WaitSeries implements AutoCloseable {
         try {
             SystemUnderTest system = prepareCluster(trial);
             Result result;
-            RecoverySeries.renice(RecoverySeries.DAEMON_NICE_LEVEL);
-            try {
+            try (var _ = DaemonPriority.raise()) {
                 result = new WaitTrial(system, site.layout(), fault)
                         .run("trial-" + ++started, (trial - 1) / faults.size() + 1);
-            } finally {
-                RecoverySeries.renice(0);
             }
             reusable = site.tool() == Tool.MFSHA && result.outcome() == Result.Outcome.OK;
             return result;
