@@ -3,6 +3,7 @@ package org.mfsha.lab.bench;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -13,7 +14,6 @@ import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.bench.Trial.Tool;
 import org.mfsha.lab.load.ColdFiles;
 import org.mfsha.lab.system.Commands;
-import org.mfsha.lab.system.DaemonPriority;
 
 /**
  * Runs the {@link RecoveryTrial}s of one tool and size. Consecutive trials of mfsha share a cluster, as long as it
@@ -22,6 +22,12 @@ import org.mfsha.lab.system.DaemonPriority;
  */
 final class RecoverySeries implements AutoCloseable {
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
+
+    /**
+     * The default nice level of all MooseFS daemons and the agent. At a lower priority, the load would measure its own
+     * wait for a CPU.
+     */
+    static final int DAEMON_NICE_LEVEL = -19;
 
     private final Function<Trial, LabSpec> specs;
     private final Path logs;
@@ -47,8 +53,11 @@ final class RecoverySeries implements AutoCloseable {
             String leader = system.leader().orElseThrow(() -> new IOException("no leader before the fault"));
             int before = cluster.files().remaining();
             Result result;
-            try (var _ = DaemonPriority.raise()) {
+            renice(DAEMON_NICE_LEVEL);
+            try {
                 result = new RecoveryTrial(system, trial, cluster.files(), leader).run();
+            } finally {
+                renice(0);
             }
             int used = before - cluster.files().remaining();
             reusable = trial.tool() == Tool.MFSHA
@@ -63,6 +72,12 @@ final class RecoverySeries implements AutoCloseable {
                 close();
             }
         }
+    }
+
+    /** Sets the nice level of all threads of this process. It is not an error if a thread exits meanwhile. */
+    static void renice(int level) throws IOException, InterruptedException {
+        long pid = ProcessHandle.current().pid();
+        Commands.tryRun(List.of("sh", "-c", "renice " + level + " -p $(ls /proc/" + pid + "/task)"));
     }
 
     private Cluster prepareCluster(Trial trial) throws IOException, InterruptedException, TimeoutException {

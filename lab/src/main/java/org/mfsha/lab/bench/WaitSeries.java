@@ -17,7 +17,6 @@ import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.SmallSite;
 import org.mfsha.lab.bench.Trial.Tool;
 import org.mfsha.lab.system.Commands;
-import org.mfsha.lab.system.DaemonPriority;
 
 /**
  * Runs the {@link WaitTrial}s of one site, with the faults in turn. The trials of mfsha share a cluster as long as it
@@ -73,9 +72,12 @@ final class WaitSeries implements AutoCloseable {
         try {
             SystemUnderTest system = prepareCluster(trial);
             Result result;
-            try (var _ = DaemonPriority.raise()) {
+            RecoverySeries.renice(RecoverySeries.DAEMON_NICE_LEVEL);
+            try {
                 result = new WaitTrial(system, site.layout(), fault)
                         .run("trial-" + ++started, (trial - 1) / faults.size() + 1);
+            } finally {
+                RecoverySeries.renice(0);
             }
             reusable = site.tool() == Tool.MFSHA && result.outcome() == Result.Outcome.OK;
             return result;

@@ -32,7 +32,6 @@ import org.mfsha.lab.SlowPeers.Activity;
 import org.mfsha.lab.SmallSite;
 import org.mfsha.lab.experiment.Schedule.Round;
 import org.mfsha.lab.load.ModelWorkload;
-import org.mfsha.lab.system.DaemonPriority;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -191,7 +190,6 @@ public final class Chaos extends Experiment {
                     long startNanos = System.nanoTime();
                     try (var emulated =
                                     mounts > 0 ? EmulatedMounts.start(lab, mounts, EmulatedMounts.HOLDER_FILES) : null;
-                            var _ = DaemonPriority.raise();
                             ChaosRun run = new ChaosRun(lab, output(), effectiveSeed, external)) {
                         run.run(schedule, runTime, listener(records, results, startNanos));
                         SlowPeers.requireDelays(lab, slowed);
