@@ -229,7 +229,11 @@ final class InvariantChecker {
                 && ErrnoNames.in(error.detail()).equals(Optional.of("EIO"))
                 && observation.refusals().contains(error.message());
         boolean isOfDatabase = error.operation().path().startsWith(MixedJobs.DATABASE);
+        boolean isInterruptedTruncation = error.operation().kind() == Kind.TRUNCATE
+                && ErrnoNames.in(error.detail()).equals(Optional.of("ENOSPC"))
+                && observation.leaderHistory().takeovers().isEmpty();
         return during(error, Permitted.INTERRUPTED_SNAPSHOT, error.isInterruptedSnapshot())
+                .or(() -> during(error, Permitted.RESET_CONNECTION, isInterruptedTruncation))
                 .or(() -> during(error, Permitted.REFUSED_REMOVAL, isRefusal))
                 .or(() ->
                         ifFits(Permitted.OVERTAKEN_APPEND, isOnAbsentMount(error) && observation.hadExpectedTakeover()))

@@ -164,11 +164,6 @@ final class OutageBounds {
         return expected + takeoverAfterPause + (hadTakeover ? replayMillis : 0) + MACHINE_SLACK_MILLIS;
     }
 
-    /** Returns the corresponding bound for file locks, which wait for the appends and writes of their mount. */
-    static long lockMillis(List<InjectedFault> faults, boolean hadTakeover, long replayMillis) {
-        return metadataMillis(faults, hadTakeover, replayMillis) + (hadTakeover ? RECOVERY_MILLIS : 0);
-    }
-
     /**
      * Returns the corresponding bound for data operations. These must also wait for chunkservers that reconnect late
      * after a takeover, and for frozen chunkservers to resume.
@@ -178,9 +173,10 @@ final class OutageBounds {
                 .filter(InjectedFault::disablesChunkserver)
                 .mapToLong(fault -> durationMillis(fault) + NO_COPIES_MILLIS)
                 .sum();
-        boolean mayBeLate = hadTakeover && faults.stream().anyMatch(OutageBounds::mayDelayChunkserver);
-        return lockMillis(faults, hadTakeover, replayMillis)
-                + (mayBeLate ? CHUNKSERVER_WAIT_MILLIS - RECOVERY_MILLIS : 0)
+        boolean mayBeLate = faults.stream().anyMatch(OutageBounds::mayDelayChunkserver);
+        long recovery = mayBeLate ? CHUNKSERVER_WAIT_MILLIS : RECOVERY_MILLIS;
+        return metadataMillis(faults, hadTakeover, replayMillis)
+                + (hadTakeover ? recovery : 0)
                 + (faults.stream().anyMatch(OutageBounds::restartsAllAgents) ? UNKNOWN_OUTAGE_MILLIS : 0)
                 + chunkservers;
     }

@@ -43,8 +43,9 @@ final class OutageChecker {
         this.verdict = verdict;
         boolean hadTakeover = observation.hadExpectedTakeover();
         this.metadataMillis = OutageBounds.metadataMillis(faults, hadTakeover, replayMillis);
-        this.lockMillis = OutageBounds.lockMillis(faults, hadTakeover, replayMillis);
         this.dataMillis = OutageBounds.dataMillis(faults, hadTakeover, replayMillis);
+        // After a takeover, a file lock waits for the appends and writes of its mount (docs/internals/recovery.md).
+        this.lockMillis = hadTakeover ? dataMillis : metadataMillis;
     }
 
     /**

@@ -483,6 +483,17 @@ class InvariantCheckerTest {
     }
 
     @Test
+    void permitsFullDiskErrorOnlyForTruncationWhoseChunkserversWereReset() {
+        scenario.takeovers = List.of();
+        scenario.errors = List.of("ftruncate: No space left on device");
+        assertThat(violations(FaultKind.ADDRESS_TAKEN)).containsExactly(Rule.NO_ERRORS);
+
+        scenario.failedOperation = FileOperation.Kind.TRUNCATE;
+        assertThat(violations(FaultKind.ADDRESS_TAKEN)).isEmpty();
+        assertThat(violations(FaultKind.WITNESS_LOST)).containsExactly(Rule.NO_ERRORS);
+    }
+
+    @Test
     void allowsForResetChunkserversOnlyAtASmallSite() {
         scenario.takeovers = List.of();
         scenario.slowOperations = List.of(slow("g", 11, false));
