@@ -145,6 +145,11 @@ public final class PeerTable {
         return of(node).filter(LastSeen::isReachable).isPresent();
     }
 
+    /** Returns the peers that are {@link #isReachable}. */
+    public synchronized List<NodeId> reachableNodes() {
+        return lastSeen.keySet().stream().filter(this::isReachable).toList();
+    }
+
     /** Returns the latest status of each reachable peer. */
     public synchronized List<PeerStatus> reachable() {
         return lastSeen.values().stream()

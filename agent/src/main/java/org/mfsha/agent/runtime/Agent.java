@@ -254,6 +254,7 @@ public final class Agent implements AutoCloseable {
         var handlers = new RequestHandlers()
                 .add(Requests.TEST_DISK, _ -> cluster.stepDown().testDisk())
                 .add(Requests.MERGE_EVICTIONS, cluster.evictions()::merge)
+                .add(Requests.FETCH_TAKEOVER, cluster.history()::reply)
                 .add(Requests.PROBE_HOST, HostProbe::probe);
         if (node.candidate().isPresent()) {
             handlers.addStreaming(Requests.OPERATION, operations.router()::executeForwarded);

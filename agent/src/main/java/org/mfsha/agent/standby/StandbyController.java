@@ -138,7 +138,10 @@ public final class StandbyController {
         this.readiness = readiness;
         this.events = events;
         this.stepDown = stepDown;
-        this.sources = new ReplicaSources(unmanagedMaster, builder, cluster.history()::recordLoss);
+        this.sources = new ReplicaSources(unmanagedMaster, builder, (epoch, changes) -> {
+            cluster.history().fetchIfMissed(epoch, network, cluster.peers().reachableNodes());
+            cluster.history().recordLoss(epoch, changes);
+        });
         this.inputs =
                 new AgentReplicaInputs(config, lifecycle, builder, unmanagedMaster, cluster.peers(), cluster.view());
         this.preparation = new LogPreparation(lifecycle, thread, store, builder, sources);

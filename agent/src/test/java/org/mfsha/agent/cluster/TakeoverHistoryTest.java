@@ -19,6 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.network.requests.InMemoryRequester;
+import org.mfsha.agent.network.requests.RequestHandlers;
+import org.mfsha.agent.network.requests.Requests;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.EpochRecord.Reason;
@@ -33,6 +36,7 @@ import org.mfsha.node.status.StatusExamples;
 import org.mfsha.node.status.TakeoverRecord;
 import org.mfsha.node.status.TakeoverRecord.Phase;
 import org.mfsha.node.status.TakeoverRecords;
+import org.mfsha.node.testing.Await;
 
 final class TakeoverHistoryTest {
     private static final List<Phase> PHASES = List.of(new Phase("preparing", 1_200), new Phase("announce", 30));
@@ -188,6 +192,25 @@ final class TakeoverHistoryTest {
         history.add(takeover(3, true));
 
         assertThat(history.completeFrom(lineage)).isEqualTo(20);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void entriesThatAMissedTakeoverHasDiscardedAreLostOnlyIfItsRecordAdmitsThat(boolean hasAllAcked)
+            throws IOException {
+        TakeoverHistory peer = TakeoverHistory.open(Files.createDirectory(directory.resolve("peer")));
+        peer.add(takeover(2, hasAllAcked));
+        peer.add(takeover(3, true));
+        peer.reportedBy("m1").ifPresent(history::add);
+        var requester = new InMemoryRequester(new RequestHandlers().add(Requests.FETCH_TAKEOVER, peer::reply));
+
+        history.fetchIfMissed(2, requester, List.of(new NodeId("m1")));
+        history.addLost(2, List.of(LOST), 1);
+
+        Await.asserted(
+                "the record",
+                () -> assertThat(history.of(2).orElseThrow().leader()).isEqualTo("m1"));
+        assertThat(history.problems()).hasSize(hasAllAcked ? 0 : 1);
     }
 
     private static TakeoverRecord takeover(long epoch, boolean hasAllAcked) {

@@ -290,7 +290,10 @@ public final class StatusText {
     }
 
     private static String summary(TakeoverRecord takeover) {
-        return header(takeover) + "; " + result(takeover);
+        return takeover.leader().isEmpty()
+                ? "epoch " + takeover.epoch() + ", which this node has missed; "
+                        + TakeoverNotes.of(takeover).verdict()
+                : header(takeover) + "; " + result(takeover);
     }
 
     private static String result(TakeoverRecord takeover) {

@@ -14,6 +14,7 @@ import org.mfsha.moosefs.recovery.AbsentMounts;
 import org.mfsha.moosefs.wire.AppendReservations;
 import org.mfsha.node.config.SharedConfig;
 import org.mfsha.node.status.NodeReport;
+import org.mfsha.node.status.TakeoverRecord;
 import org.mfsha.node.storage.FinalDrain;
 
 /** Lists all requests between agents, with the records of their bodies and replies. */
@@ -56,6 +57,10 @@ public final class Requests {
     /** Makes a standby fetch the leader's {@link #SUSPECT_COPIES}. It replies when it has adopted them. */
     public static final RequestType<CheckedChunkserver, Empty> ADOPT_CHECK =
             new RequestType<>("adopt-check", CheckedChunkserver.class, Empty.class);
+
+    /** Fetches the record of the takeover that has started an epoch. */
+    public static final RequestType<Epoch, KnownTakeover> FETCH_TAKEOVER =
+            new RequestType<>("fetch-takeover", Epoch.class, KnownTakeover.class);
 
     /** Fetches the data of MooseFS's charts, unless the client has its version. The file follows the reply. */
     public static final RequestType<Version, Version> FETCH_CHARTS =
@@ -113,6 +118,7 @@ public final class Requests {
             ABSENT_MOUNTS,
             SUSPECT_COPIES,
             ADOPT_CHECK,
+            FETCH_TAKEOVER,
             FETCH_CHARTS,
             PROBE_CLIENT_PATH,
             PROBE_HOST,
@@ -138,6 +144,9 @@ public final class Requests {
 
     /** The number of an epoch. */
     public record Epoch(long value) {}
+
+    /** The record of a takeover, without its lost changes and its recovery; empty if the node has none. */
+    public record KnownTakeover(Optional<TakeoverRecord> takeover) {}
 
     /** A node's report, with the version that its heartbeats announce. */
     public record Report(long version, NodeReport report) {}
