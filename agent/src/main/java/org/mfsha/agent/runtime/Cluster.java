@@ -3,7 +3,6 @@ package org.mfsha.agent.runtime;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.ClusterState;
@@ -18,12 +17,10 @@ import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.TakeoverHistory;
-import org.mfsha.agent.cluster.copies.Candidates;
 import org.mfsha.agent.cluster.copies.CopyVerifier;
 import org.mfsha.agent.leader.tasks.LeaderContext;
 import org.mfsha.agent.role.ReplicaController;
 import org.mfsha.agent.standby.CandidateHost;
-import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.node.config.Config;
 import org.mfsha.node.status.ProblemRegistry;
@@ -73,30 +70,7 @@ record Cluster(
 
     /** Creates a candidate's check of the copies on chunkservers that may have lost power. */
     CopyVerifier newCopyVerifier(Path dataPath) {
-        return new CopyVerifier(dataPath, chunkservers, network, new Candidates() {
-            @Override
-            public List<NodeId> peers() {
-                return members.cluster().peers().stream()
-                        .filter(peer -> peer.kind().hasReplica())
-                        .map(peer -> new NodeId(peer.name()))
-                        .toList();
-            }
-
-            @Override
-            public boolean isReachable(NodeId peer) {
-                return peers.isReachable(peer);
-            }
-
-            @Override
-            public boolean isLeader() {
-                return view.get().leading().isPresent();
-            }
-
-            @Override
-            public Optional<NodeId> leader() {
-                return view.get().leader();
-            }
-        });
+        return new CopyVerifier(dataPath, chunkservers, network, new CurrentCandidates(members, peers, view));
     }
 
     /** Creates the owner of a candidate's metadata; see {@link ReplicaController} for the parameters. */
