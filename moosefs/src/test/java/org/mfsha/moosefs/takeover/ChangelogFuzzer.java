@@ -14,6 +14,7 @@ import org.mfsha.moosefs.files.ChangelogReader;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.takeover.ids.LostTail;
+import org.mfsha.moosefs.takeover.lost.LostChange;
 import org.mfsha.moosefs.takeover.lost.LostChangeDescriber;
 import org.mfsha.moosefs.takeover.lost.PathResolver;
 import org.mfsha.moosefs.takeover.replay.ReplayFilter;
@@ -57,7 +58,8 @@ public final class ChangelogFuzzer {
             assertThat(entry.maskedBytes()).endsWith((byte) '\n');
             assertThat(entry.replayBytes()).endsWith((byte) '\n');
             takeover.accept(filter.accept(entry) ? entry : ReplayFilter.effectOfMasked(entry));
-            assertThat(describer.describe(entry).toString()).doesNotContainPattern("\\p{Cc}");
+            LostChange change = describer.describe(entry); // Its paths keep every byte, and appear only in JSON.
+            assertThat(change.operation() + change.format()).doesNotContainPattern("\\p{Cc}");
         }
         for (ChangelogEntry correction : filter.corrections(takeover.nextVersion(), NOW_SECONDS)) {
             takeover.accept(correction);
