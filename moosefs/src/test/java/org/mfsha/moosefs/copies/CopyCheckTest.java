@@ -194,8 +194,7 @@ final class CopyCheckTest {
         assertThat(site.suspects.revision()).isGreaterThan(revision);
     }
 
-    @Test
-    void abandonedChunkIsNotRepairedAfterALaterWrite() {
+    private void abandonChunk() {
         writeTo("a", "b");
         site.disconnect("a");
         site.cutPower("b");
@@ -203,11 +202,20 @@ final class CopyCheckTest {
         site.admit("b");
         site.pass(Duration.ofNanos(CopyCheck.QUIET_NANOS));
         assertThat(site.check("b", CHUNK)).isEqualTo(Outcome.UNDECIDABLE);
+    }
 
+    private void assertNoRepairAfterALaterWrite() {
         site.write(CHUNK, 1);
         site.disconnect("a");
         assertThat(site.admit("a")).containsExactly(Outcome.DISPUTED);
         assertCurrent("a");
+    }
+
+    @Test
+    void abandonedChunkIsNotRepairedAfterALaterWrite() {
+        abandonChunk();
+
+        assertNoRepairAfterALaterWrite();
     }
 
     @Test
@@ -323,20 +331,11 @@ final class CopyCheckTest {
 
     @Test
     void standbyLearnsWhichChunksTheLeaderHasLeftDifferent() {
-        writeTo("a", "b");
-        site.disconnect("a");
-        site.cutPower("b");
-        site.admit("a");
-        site.admit("b");
-        site.pass(Duration.ofNanos(CopyCheck.QUIET_NANOS));
-        assertThat(site.check("b", CHUNK)).isEqualTo(Outcome.UNDECIDABLE);
+        abandonChunk();
         site.askLeader().run();
         site.takeOver();
 
-        site.write(CHUNK, 1);
-        site.disconnect("a");
-        assertThat(site.admit("a")).containsExactly(Outcome.DISPUTED);
-        assertCurrent("a");
+        assertNoRepairAfterALaterWrite();
     }
 
     @Test
