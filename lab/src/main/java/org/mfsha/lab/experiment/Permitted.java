@@ -76,7 +76,7 @@ enum Permitted {
             "the second writer of a chunk waits 30 s longer after a chunkserver has reconnected",
             OutageBounds::mayDelayChunkserver),
     APPEND_BACKLOG(
-            DESIGN,
+            DEFECT,
             "after a crash, appends and what depends on them wait 15 s while slowed chunkservers store older appends",
             fault -> fault.slowChunkservers()
                     && OutageBounds.mayReplaceLeader(fault)
