@@ -330,6 +330,12 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
         }
     }
 
+    /** Makes mfsmaster reload the configuration if that has changed, and protects the mounts that it disconnects. */
+    public void reloadIfChanged() throws IOException {
+        recovery.beforeReload();
+        context.launcher().reloadIfChanged(directory(), master());
+    }
+
     private long epoch() {
         return lineage.epoch();
     }

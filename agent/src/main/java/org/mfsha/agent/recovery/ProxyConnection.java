@@ -1,11 +1,13 @@
 package org.mfsha.agent.recovery;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -52,6 +54,9 @@ final class ProxyConnection implements Client.Endpoint, Evictions.Holder {
 
     /** The client is not read between so many offers. The second normally succeeds, because mfsmaster then pauses. */
     private static final int OFFERS_IN_A_ROW = 4;
+
+    /** The rest of a longer reply to the proxy is dropped. Only a list of over a million open files has this length. */
+    private static final int MAX_OWN_REPLY_BYTES = 4 << 20;
 
     private static final long OFFER_INTERVAL = Duration.ofSeconds(1).toNanos();
 
@@ -100,6 +105,9 @@ final class ProxyConnection implements Client.Endpoint, Evictions.Holder {
 
     /** The first unexpected exception. The next {@link #flush} closes the connection. */
     private Optional<RuntimeException> failure = Optional.empty();
+
+    /** The beginning of a long reply to one of the policy's own requests, with its header. */
+    private Optional<ByteArrayOutputStream> ownReply = Optional.empty();
 
     private long now;
     private long nextOfferAt;
@@ -334,6 +342,7 @@ final class ProxyConnection implements Client.Endpoint, Evictions.Holder {
                 + state.map(context.policy::retainedBytes).orElse(0)
                 + client.outbox.retainedBytes()
                 + client.framer.bufferedBytes()
+                + 2L * ownReply.map(ByteArrayOutputStream::size).orElse(0)
                 + master.outbox.retainedBytes()
                 + master.framer.bufferedBytes();
     }
@@ -470,17 +479,32 @@ final class ProxyConnection implements Client.Endpoint, Evictions.Holder {
         }
 
         @Override
-        public void streamStarts(int type, int id) {}
+        public void streamStarts(int type, int id) {
+            ownReply = id < 0 && state.isPresent() ? Optional.of(new ByteArrayOutputStream()) : Optional.empty();
+        }
 
         @Override
         public void streamBytes(ByteBuffer bytes) {
-            client.outbox.stream(bytes);
+            if (ownReply.isEmpty()) {
+                client.outbox.stream(bytes);
+            } else if (ownReply.get().size() < MAX_OWN_REPLY_BYTES) {
+                byte[] piece = new byte[bytes.remaining()];
+                bytes.get(piece);
+                ownReply.get().writeBytes(piece);
+            }
         }
 
         @Override
         public void streamEnds(int id) {
-            client.outbox.endStream();
-            state.ifPresent(proxied -> context.policy.onLongReply(proxied, id, now));
+            if (ownReply.isPresent()) {
+                byte[] bytes = ownReply.get().toByteArray();
+                ownReply = Optional.empty();
+                int type = ByteBuffer.wrap(bytes).getInt();
+                message(new Packet(type, Arrays.copyOfRange(bytes, 2 * Integer.BYTES, bytes.length)));
+            } else {
+                client.outbox.endStream();
+                state.ifPresent(proxied -> context.policy.onLongReply(proxied, id, now));
+            }
         }
     }
 }

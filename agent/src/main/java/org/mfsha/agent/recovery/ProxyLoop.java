@@ -1,5 +1,6 @@
 package org.mfsha.agent.recovery;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger;
@@ -42,7 +43,7 @@ import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Relays the sockets that the interposer lends, on one thread, from the takeover until this node stops serving. After
- * the handover it is idle, unless a late mount returns. All methods except {@link #run} may be called by any thread.
+ * the handover it is idle, unless a mount returns late, or after a reload. All methods except {@link #run} may be called by any thread.
  *
  * <p>Clients are not trusted, so the work is done in {@link Turns}. A turn admits one connection, reads one buffer from
  * one socket, or sends one portion of cache invalidations. The memory limit is checked after each turn and each tick,
@@ -139,6 +140,12 @@ final class ProxyLoop {
     private volatile boolean suspended;
     private volatile Supplier<Optional<Long>> repliesHeldSince = Optional::empty;
 
+    @GuardedBy("this")
+    private OptionalLong reloadedAt = OptionalLong.empty();
+
+    @GuardedBy("this")
+    private boolean hasStoppedLending;
+
     private OptionalLong suspendedAt = OptionalLong.empty();
     private OptionalLong returningSince = OptionalLong.empty();
     private boolean hasLostReports;
@@ -225,6 +232,18 @@ final class ProxyLoop {
     /** Makes the next tick call {@link RecoveryPolicy#hostIsSilent}. */
     void hostIsSilent(long session) {
         silentMounts.add(session);
+    }
+
+    /** See {@link Recovery#beforeReload}. The next tick may be a second away, so this resumes the lending itself. */
+    synchronized void beforeReload() {
+        reloadedAt = OptionalLong.of(BootClock.nanos());
+        if (hasStoppedLending) {
+            interposer.lend(false);
+        }
+    }
+
+    private synchronized void reportReload() {
+        reloadedAt.ifPresent(policy::reloading);
     }
 
     /** See {@link Recovery#watchHeldReplies}. */
@@ -413,6 +432,7 @@ final class ProxyLoop {
             throw new IOException("mfsmaster has lent two sockets with the ID " + loan.id());
         }
         unflushed.add(connection);
+        reportReload();
         if (connections.size() <= capacity()) {
             connection.admit();
         } else if (policy.needsLoan(loan.session())) {
@@ -506,11 +526,13 @@ final class ProxyLoop {
     }
 
     /** Only the next tick hands clients over, so the interposer reports every append that the policy does not see. */
-    private void updateLending() {
-        if (policy.needsLoans()) {
-            interposer.lend(!report.unknownReservations().isEmpty());
-        } else {
+    private synchronized void updateLending() {
+        reportReload();
+        hasStoppedLending = !policy.needsLoans();
+        if (hasStoppedLending) {
             interposer.stopLending();
+        } else {
+            interposer.lend(!report.unknownReservations().isEmpty());
         }
     }
 

@@ -264,6 +264,11 @@ public final class Recovery implements AutoCloseable {
         running.flatMap(Running::loop).ifPresent(loop -> loop.mountEnded(session));
     }
 
+    /** Must precede a reload of mfsmaster that may change the exports; see {@link RecoveryPolicy#reloading}. */
+    public void beforeReload() {
+        running.flatMap(Running::loop).ifPresent(ProxyLoop::beforeReload);
+    }
+
     /** Stops waiting for the chunkservers of a host that is off, given its dotted IPv4 addresses. */
     public synchronized void hostIsOff(Set<String> addresses) {
         formerPeers = formerPeers.withLostHost(addresses);

@@ -401,8 +401,7 @@ public final class ReplicaController
                 Optional<ActiveMaster> activeMaster = lifecycle.state().ifServing();
                 if (activeMaster.isPresent()) {
                     firewall.revealClientCloses();
-                    launcher.reloadIfChanged(
-                            activeMaster.get().directory(), activeMaster.get().master());
+                    activeMaster.get().reloadIfChanged();
                 }
                 done.complete(null);
             } catch (IOException e) {

@@ -54,11 +54,20 @@ public final class RawMount {
 
     /** Creates a new session on a connection to any mfsmaster. */
     public RawMount(Socket connection, MooseVersion version) throws IOException {
+        this(connection, version, new byte[0]);
+    }
+
+    private RawMount(Socket connection, MooseVersion version, byte[] formerSession) throws IOException {
         socket = connection;
         in = new DataInputStream(socket.getInputStream());
         byte[] path = encode(2, (byte) '/', (byte) 0);
-        session = call(message(REGISTER, MAGIC, (byte) 2, version.toWire(), path, path))
+        session = call(message(REGISTER, MAGIC, (byte) 2, version.toWire(), path, path, formerSession))
                 .getInt(4);
+    }
+
+    /** Continues this session on a new connection, as a mount does after a change of the exports. */
+    public RawMount registerAgain(InterposedMaster master) throws IOException {
+        return new RawMount(master.connectFrom(ADDRESS), master.version(), encode((int) session));
     }
 
     /** Encodes a message with its header. */

@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +42,7 @@ import org.mfsha.moosefs.recovery.PreviousMaster;
 import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.protocol.Framer;
+import org.mfsha.moosefs.recovery.protocol.Messages;
 import org.mfsha.moosefs.recovery.registration.Registration.Progress;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
@@ -559,6 +561,38 @@ final class ProxyLoopIT implements ProxyLoop.Host {
                     () -> assertThat(loop.absentMounts().mounts())
                             .flatExtracting(AbsentMounts.Mount::overtakenFiles)
                             .containsExactly((long) inode));
+        });
+    }
+
+    /** The list of these files is longer than the proxy's buffer for one message. */
+    @Test
+    void invalidatesEachOpenFileOfAMountThatRegistersAgainAfterAReload() throws Exception {
+        withProxy(() -> {
+            RawMount before = mount();
+            handOver();
+            awaitTick();
+            Set<Integer> missing = new HashSet<>();
+            for (int count = 0; count < Framer.MAX_BUFFERED_BYTES / 3; count++) {
+                missing.add(before.create("file" + count));
+            }
+            int locked = missing.iterator().next();
+            before.disconnect();
+
+            loop.beforeReload();
+            RawMount after = before.registerAgain(master);
+            after.send(flock(locked, LOCK_EXCLUSIVE));
+
+            for (Packet message = after.receive(); message.type() != FLOCK + 1; message = after.receive()) {
+                assertThat(message.type()).isIn(Packet.NOP, Messages.CHUNK_HAS_CHANGED);
+                if (message.type() == Messages.CHUNK_HAS_CHANGED) {
+                    missing.remove((int) Messages.inode(message));
+                } else {
+                    after.keepAlive();
+                }
+            }
+            assertThat(missing).isEmpty();
+            awaitProxiedClients(0);
+            after.assertIsServed();
         });
     }
 

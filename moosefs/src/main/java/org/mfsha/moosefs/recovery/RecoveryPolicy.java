@@ -126,7 +126,8 @@ public final class RecoveryPolicy {
     public Client open(Client.Endpoint endpoint, ClientSession accepted, long now) {
         long session = accepted.id();
         Client client = clients.create(endpoint, accepted);
-        if (!needsLoan(session)) {
+        boolean followsReload = caches.mayFollowReload(accepted);
+        if (!needsLoan(session) && !followsReload) {
             endpoint.handOver();
             return client;
         }
@@ -134,11 +135,27 @@ public final class RecoveryPolicy {
         handover.connected(session);
         late.add(client, now);
         caches.add(client, now);
-        // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c).
-        if (accepted.isReconnection() || handover.isAwaited(session) || late.contains(session)) {
+        if (!needsLoan(session)) {
+            client.limitToInvalidations();
+            appends.forget(session);
+            resends.forget(session);
+        } else if (accepted.isReconnection() || handover.isAwaited(session) || late.contains(session)) {
+            // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c).
             client.isolate(() -> resume(client, now));
         }
+        if (followsReload) {
+            client.isolate(() -> caches.resumedAfterReload(client, now));
+        }
         return client;
+    }
+
+    /**
+     * Records that the master reloads its settings at about the given time. If the exports have changed, it disconnects
+     * all mounts (matoclserv.c, matoclserv_reload_sessions; 3.0.117 and 4.59.2). Those that return first then change
+     * files of which the others get no notification.
+     */
+    public void reloading(long time) {
+        caches.reloading(time);
     }
 
     private void resume(Client client, long now) {
@@ -215,7 +232,9 @@ public final class RecoveryPolicy {
             client.endpoint().toMaster(packet);
             return;
         }
-        Optional<Packet> answer = resends.answer(client, packet, now).or(() -> commands.refusal(session, packet));
+        Optional<Packet> answer = client.needsOnlyInvalidations()
+                ? Optional.empty()
+                : resends.answer(client, packet, now).or(() -> commands.refusal(session, packet));
         if (answer.isPresent()) {
             client.toClient(answer.get());
             return;
@@ -248,12 +267,13 @@ public final class RecoveryPolicy {
     }
 
     /**
-     * Classifies a request. Two kinds are forwarded without interpretation. A malformed request may be valid for a
+     * Classifies a request. Three kinds are forwarded without interpretation. A malformed request may be valid for a
      * later version of the master. A modifying request of a read-only session will be refused by the master, and must
-     * not delay other sessions.
+     * not delay other sessions. For the third, see {@link Client#needsOnlyInvalidations}.
      */
     private Request interpret(Client client, Packet packet, long now) {
-        if (!Messages.isWellFormed(packet) || (client.isReadOnly() && Messages.needsWriteAccess(packet.type()))) {
+        boolean passesChanges = client.isReadOnly() || client.needsOnlyInvalidations();
+        if (!Messages.isWellFormed(packet) || (passesChanges && Messages.needsWriteAccess(packet.type()))) {
             return Request.opaque(client, packet, now);
         }
         long session = client.session();
@@ -554,10 +574,10 @@ public final class RecoveryPolicy {
 
     /** Returns whether the proxy needs to see new connections. */
     public boolean needsLoans() {
-        return !phase.isHandingOver() || !late.isEmpty();
+        return !phase.isHandingOver() || !late.isEmpty() || caches.hasReloaded();
     }
 
-    /** Returns whether the proxy needs to see a new connection of this session. */
+    /** Returns whether a new connection of this session needs the protections against a takeover. */
     public boolean needsLoan(long session) {
         return !phase.isHandingOver() || late.contains(session);
     }

@@ -35,6 +35,11 @@ final class Connection implements Client.Endpoint {
         loan = Optional.of(handlers);
     }
 
+    /** Keeps the messages that are still under way from the proxy. */
+    void close() {
+        loan = Optional.of(new Loan(_ -> {}, _ -> {}, () -> {}));
+    }
+
     boolean isProxied() {
         return loan.isPresent();
     }

@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import org.mfsha.moosefs.placement.PlacementSettings;
 import org.mfsha.moosefs.placement.Site;
 import org.mfsha.moosefs.recovery.AbsentMounts;
+import org.mfsha.moosefs.recovery.ClientPackets;
 import org.mfsha.moosefs.recovery.PreviousMaster;
 import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
@@ -66,6 +67,7 @@ final class Leader {
     private Registration.Progress progress = Registration.Progress.NONE;
     private OptionalLong drainingSince = OptionalLong.empty();
     private long lastMessageAt;
+    private boolean isTicking;
 
     Leader(
             Simulation simulation,
@@ -127,7 +129,8 @@ final class Leader {
                 request -> onRequest(requireNonNull(clients.get(connection)), request),
                 reply -> policy.onReply(requireNonNull(clients.get(connection)), reply, events.now()),
                 () -> clients.remove(connection)));
-        Client client = policy.open(connection, new ClientSession(session, Wire.RECONNECT, version(), 0), events.now());
+        int code = connection.mount.mustRegister ? ClientPackets.NEW_SESSION : Wire.RECONNECT;
+        Client client = policy.open(connection, new ClientSession(session, code, version(), 0), events.now());
         if (connection.isProxied()) {
             clients.put(connection, client);
         }
@@ -138,6 +141,19 @@ final class Leader {
         if (awaitedClients.remove(session) && awaitedClients.isEmpty()) {
             policy.allConnectionsRestored();
         }
+    }
+
+    void beforeReload() {
+        policy.reloading(events.now());
+        if (!isTicking) {
+            tick();
+        }
+    }
+
+    /** Handles a connection that mfsmaster has closed. */
+    void closed(Connection connection) {
+        Optional.ofNullable(clients.remove(connection)).ifPresent(client -> policy.close(client, events.now()));
+        connection.close();
     }
 
     private void onRequest(Client client, Packet request) {
@@ -244,7 +260,8 @@ final class Leader {
     }
 
     private void tick() {
-        if (!master.isAlive() || (hasFinished() && !policy.needsLoans())) {
+        isTicking = master.isAlive() && (!hasFinished() || policy.needsLoans());
+        if (!isTicking) {
             return;
         }
         long now = events.now();

@@ -81,6 +81,23 @@ final class Master {
         draining = true;
     }
 
+    /** Closes all connections. Before that, the interposer lets only the replies pass (main_loop.c). */
+    void reloadExports() {
+        events.trace(0, () -> "the exports change");
+        simulation.leader().ifPresent(Leader::beforeReload);
+        simulation.mounts.forEach(mount -> mount.mustRegister = true);
+        draining = true;
+        simulation.during(100 * Events.MILLI, () -> {
+            draining = false;
+            for (Connection connection : List.copyOf(clients)) {
+                disconnect(connection);
+                simulation.leader().ifPresent(leader -> leader.closed(connection));
+                connection.mount.lostMasterAt = events.now();
+                connection.mount.disconnected(connection);
+            }
+        });
+    }
+
     void stop() {
         alive = false;
     }
@@ -169,6 +186,11 @@ final class Master {
         switch (request.packet.type()) {
             case Wire.GET_VERSION -> reply(request, new Wire().u32(Wire.version(simulation.settings.major())));
             case Wire.GETATTR -> reply(request, attributes(in.getInt()));
+            case Packet.LIST_OPEN_FILES -> {
+                var inodes = new Wire();
+                request.connection.mount.files.keySet().forEach(inodes::u32);
+                reply(request, inodes);
+            }
             case Wire.FLOCK -> reply(request, new Wire().u8(Wire.OK)); // All locks are shared.
             case Wire.READ_CHUNK -> read(request, in.getInt(), in.getInt());
             case Wire.WRITE_CHUNK -> write(request, in.getInt(), in.getInt(), in.get());

@@ -60,6 +60,9 @@ final class Mount {
     long registeredAt;
     long lostMasterAt;
 
+    /** Whether mfsmaster refuses the next reconnection, so that the mount registers anew with its session. */
+    boolean mustRegister;
+
     private final Simulation simulation;
     private final Events events;
     private final Map<Integer, Call> calls = new TreeMap<>();
@@ -236,6 +239,7 @@ final class Mount {
         if (packet.type() == Wire.REGISTER + 1) {
             events.trace(0, () -> this + " is connected" + (from.isProxied() ? " to the proxy" : ""));
             registered = true;
+            mustRegister = false;
             registeredAt = events.now();
             simulation.ledger.reconnected(this, from);
             onReconnection.forEach(Runnable::run);

@@ -254,6 +254,25 @@ enum Script {
                     SECOND + simulation.events.between(0, 8 * SECOND),
                     () -> simulation.afterNext("UNLOCK", () -> simulation.during(10 * MILLI, crash)));
         }
+    },
+
+    /** New exports disconnect all mounts, during or after a recovery. The writer returns before the others. */
+    CHANGED_EXPORTS {
+        @Override
+        void start(Simulation simulation, List<OpenFile> files) {
+            Events events = simulation.events;
+            writeAllCells(files.getFirst(), 0);
+            simulation.during(SECOND, simulation::crash);
+            long reloadAt = events.oneOf(2 * SECOND + events.between(0, 3 * SECOND), 30 * SECOND);
+            simulation.add(Kind.READER, files.getLast(), SECOND / 2);
+            simulation.add(Kind.WRITER, files.getFirst(), reloadAt - SECOND);
+            simulation.add(Kind.WRITER, files.get(1), reloadAt - SECOND);
+            simulation.during(reloadAt, () -> {
+                files.get(1).mount.cutOff(events.between(0, 2 * SECOND));
+                files.getLast().mount.cutOff(events.between(SECOND, 6 * SECOND));
+                simulation.master().reloadExports();
+            });
+        }
     };
 
     static final int SEEDS = 100;

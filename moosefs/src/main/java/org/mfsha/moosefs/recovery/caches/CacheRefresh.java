@@ -65,6 +65,10 @@ final class CacheRefresh {
     /** By inode. The file that is being invalidated comes first. */
     private final LinkedHashMap<Long, Remainder> remainders = new LinkedHashMap<>();
 
+    /** The size of the master's list, while {@link #files} refers to it. */
+    private int listBytes;
+
+    private boolean awaitsList;
     private boolean coversAllFiles;
     private boolean hasInvalidations;
     private int sentSinceTick;
@@ -95,6 +99,14 @@ final class CacheRefresh {
         sendQueries();
     }
 
+    /** Like {@link #invalidateAll}, for the files that the master now lists for the session. They replace those. */
+    void invalidateListed(long session) {
+        awaitsList = true;
+        coversAllFiles = true;
+        hasInvalidations = true;
+        toMaster.accept(Messages.openFilesQuery(FIRST_ID, session));
+    }
+
     private void sendQueries() {
         for (int id = FIRST_ID; hasRoomForQuery() && files.hasNext(); id--) {
             if (!queries.containsKey(id)) {
@@ -111,6 +123,13 @@ final class CacheRefresh {
 
     /** Handles a message from the master, and returns whether it answers one of these queries. */
     boolean onReply(Packet reply, long now) {
+        if (awaitsList && reply.type() == Packet.LIST_OPEN_FILES + 1 && Messages.id(reply) == FIRST_ID) {
+            awaitsList = false;
+            listBytes = reply.payload().length;
+            files = Messages.openFiles(reply).iterator();
+            sendQueries();
+            return true;
+        }
         Long inode = queries.remove(Messages.id(reply));
         if (inode == null) {
             return false;
@@ -168,12 +187,12 @@ final class CacheRefresh {
     }
 
     boolean isFinished() {
-        return chunks.isEmpty() && !files.hasNext() && queries.isEmpty() && remainders.isEmpty();
+        return !awaitsList && chunks.isEmpty() && !files.hasNext() && queries.isEmpty() && remainders.isEmpty();
     }
 
     int retainedBytes() {
         int entries = queries.size() + remainders.size();
         slots.holds(entries);
-        return slots.bytes() + entries * BYTES_PER_TABLE_ENTRY;
+        return listBytes + slots.bytes() + entries * BYTES_PER_TABLE_ENTRY;
     }
 }

@@ -3,6 +3,7 @@ package org.mfsha.moosefs.recovery.caches;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.mfsha.moosefs.recovery.clients.BlockedFiles;
 import org.mfsha.moosefs.recovery.clients.Client;
@@ -12,6 +13,7 @@ import org.mfsha.moosefs.recovery.clients.Sessions;
 import org.mfsha.moosefs.recovery.clients.Wait;
 import org.mfsha.moosefs.recovery.late.LateMountView;
 import org.mfsha.moosefs.recovery.locks.LockView;
+import org.mfsha.moosefs.recovery.protocol.ClientSession;
 import org.mfsha.moosefs.recovery.protocol.Messages;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.wire.MooseConstants;
@@ -52,6 +54,8 @@ public final class Caches {
     /** Contains the connections that continue a session, if their mounts understand the proxy's invalidations. */
     private final Map<Client, CacheRefresh> refreshes = new HashMap<>();
 
+    private OptionalLong reloadedAt = OptionalLong.empty();
+
     /**
      * Creates the protection.
      *
@@ -90,14 +94,44 @@ public final class Caches {
         if (cache == null) {
             return;
         }
-        var refresh = new CacheRefresh(client::toMaster, cache, client.acceptsRanges());
-        refreshes.put(client, refresh);
+        CacheRefresh refresh = refreshFor(client, cache);
         if (!phase.isHandingOver()) {
             refresh.invalidate(missed.of(client.session()), now);
         }
         if (hasMissedUnknownWrites(client.session(), now)) {
             refresh.invalidateAll(inherited.openFilesOf(client.session()));
         }
+    }
+
+    private CacheRefresh refreshFor(Client client, MountCache cache) {
+        return refreshes.computeIfAbsent(
+                client, _ -> new CacheRefresh(client::toMaster, cache, client.acceptsRanges()));
+    }
+
+    /** See {@code RecoveryPolicy.reloading}. */
+    public void reloading(long time) {
+        reloadedAt = OptionalLong.of(time);
+    }
+
+    /** Returns whether a reload may have disconnected mounts, of which some may return at any later time. */
+    public boolean hasReloaded() {
+        return reloadedAt.isPresent();
+    }
+
+    /**
+     * Returns whether a reload may have disconnected this connection's session. The master refuses the reconnection of
+     * such a mount, which then registers like a new one, and keeps its session (mastercomm.c, fs_connect).
+     */
+    public boolean mayFollowReload(ClientSession accepted) {
+        return hasReloaded() && !accepted.isReconnection();
+    }
+
+    /** Starts to invalidate the open files of a connection that {@link #mayFollowReload}. A new mount has none. */
+    public void resumedAfterReload(Client client, long now) {
+        cacheOf(client).ifPresent(cache -> {
+            cache.mayResendUntil(now + Sessions.resendTime(now - reloadedAt.orElseThrow()));
+            refreshFor(client, cache).invalidateListed(client.session());
+        });
     }
 
     /** A mount that reconnects promptly has missed only the latest writes, which even an incomplete list has. */

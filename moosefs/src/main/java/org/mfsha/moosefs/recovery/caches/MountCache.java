@@ -37,12 +37,19 @@ final class MountCache {
     private final Set<Long> withheldFiles = new HashSet<>();
     private final TableSlots slots = new TableSlots();
     private boolean getsInvalidations;
+    private long resendsUntil;
 
     MountCache(Client client, Sessions sessions, LockView locks, long now) {
         this.client = client;
         this.sessions = sessions;
         this.locks = locks;
         this.queue = new InvalidationQueue(now);
+        this.resendsUntil = now;
+    }
+
+    /** Records that the mount may resend requests until this time, although {@link Sessions} knows of no outage. */
+    void mayResendUntil(long time) {
+        resendsUntil = time;
     }
 
     /** Invalidates one chunk, now or when the mount can apply that. */
@@ -89,7 +96,7 @@ final class MountCache {
 
     /** A call that the outage has interrupted holds its page, but the proxy has not seen its request yet. */
     private boolean isResending(long now) {
-        return sessions.isResending(client.session(), now);
+        return now - resendsUntil < 0 || sessions.isResending(client.session(), now);
     }
 
     /** Records why a request waits now. */

@@ -75,6 +75,7 @@ public final class Client {
     private final Map<Integer, Request> requests = new HashMap<>();
     private final TableSlots slots = new TableSlots();
     private boolean resumed;
+    private boolean needsOnlyInvalidations;
     private int requestBytes;
     private long ownRequestsInFlight;
 
@@ -107,6 +108,19 @@ public final class Client {
     /** Returns whether this connection continues a session of the previous master. */
     public boolean isResumed() {
         return resumed;
+    }
+
+    /** See {@link #needsOnlyInvalidations}. */
+    public void limitToInvalidations() {
+        needsOnlyInvalidations = true;
+    }
+
+    /**
+     * Returns whether the master has served this session directly, and still has its chunk locks and reservations. The
+     * proxy has not seen them, so it must pass the session's changes on uninterpreted.
+     */
+    public boolean needsOnlyInvalidations() {
+        return needsOnlyInvalidations;
     }
 
     /** Sends a message to the client. */

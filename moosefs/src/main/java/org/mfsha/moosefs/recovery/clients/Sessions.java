@@ -160,19 +160,23 @@ public final class Sessions {
                 hasDeparted(id) || absentSince.containsKey(id) ? now - backoff(id, now) : failingSince(before, now);
         departedAt.remove(id);
         absentSince.remove(id);
-        long disconnected = now - since;
-        // The client sleeps one RETRY_STEP longer after each failed attempt. After n attempts, about n^2 / 2 steps have
-        // therefore passed, and the next sleep lasts n steps.
-        long sleep = Math.min(MAX_SLEEP, (long) Math.sqrt(2.0 * MooseConstants.RETRY_STEP.toNanos() * disconnected));
         var session = new Session();
         session.connected = true;
         session.disconnectedAt = since;
         session.disconnections = before.disconnections;
         session.firstDisconnectedAt = before.firstDisconnectedAt;
-        session.resendsUntil = now + (disconnected < RECONNECT_INTERVAL ? RESEND_WINDOW : sleep + RESEND_WINDOW / 2);
+        session.resendsUntil = now + resendTime(now - since);
         session.backoff = session.resendsUntil - session.disconnectedAt;
         session.stalledUntil = now;
         put(id, session);
+    }
+
+    /** Returns how long a mount may still resend requests after it has had no connection for the given time. */
+    public static long resendTime(long disconnected) {
+        // The client sleeps one RETRY_STEP longer after each failed attempt. After n attempts, about n^2 / 2 steps have
+        // therefore passed, and the next sleep lasts n steps.
+        long sleep = Math.min(MAX_SLEEP, (long) Math.sqrt(2.0 * MooseConstants.RETRY_STEP.toNanos() * disconnected));
+        return disconnected < RECONNECT_INTERVAL ? RESEND_WINDOW : sleep + RESEND_WINDOW / 2;
     }
 
     /**

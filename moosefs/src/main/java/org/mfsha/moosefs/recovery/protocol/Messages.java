@@ -5,6 +5,8 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.mfsha.moosefs.wire.MooseConstants;
 import org.mfsha.moosefs.wire.Packet;
 
@@ -409,6 +411,18 @@ public final class Messages {
                         .putInt((int) inode)
                         .put((byte) 1)
                         .array());
+    }
+
+    /** Builds a query for the inodes that a session has open (matoclserv.c, matoclserv_list_open_files). */
+    public static Packet openFilesQuery(int id, long session) {
+        return new Packet(
+                Packet.LIST_OPEN_FILES,
+                ByteBuffer.allocate(8).putInt(id).putInt((int) session).array());
+    }
+
+    /** Returns the inodes in the reply to {@link #openFilesQuery}, without a copy. */
+    public static LongStream openFiles(Packet reply) {
+        return IntStream.range(1, reply.payload().length / 4).mapToLong(index -> u32(reply, 4 * index));
     }
 
     /** Returns the length in the reply to {@link #attributesQuery}; empty for an error, or if it is no regular file. */
