@@ -43,7 +43,8 @@ import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Relays the sockets that the interposer lends, on one thread, from the takeover until this node stops serving. After
- * the handover it is idle, unless a mount returns late, or after a reload. All methods except {@link #run} may be called by any thread.
+ * the handover it is idle, unless a mount returns late, or after a reload. All methods except {@link #run} may be
+ * called by any thread.
  *
  * <p>Clients are not trusted, so the work is done in {@link Turns}. A turn admits one connection, reads one buffer from
  * one socket, or sends one portion of cache invalidations. The memory limit is checked after each turn and each tick,
