@@ -15,9 +15,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.mfsha.agent.network.requests.Requester;
 import org.mfsha.agent.network.requests.Requests;
-import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.BootClock;
@@ -29,7 +27,6 @@ import org.mfsha.node.status.ProblemId;
 import org.mfsha.node.status.RecoveryRecord;
 import org.mfsha.node.status.RevertedChunks;
 import org.mfsha.node.status.TakeoverRecord;
-import org.mfsha.node.workers.Workers;
 
 /**
  * Holds the latest takeovers known to this node, which a {@link HistoryFile} stores. Takeovers by other nodes are
@@ -50,9 +47,6 @@ public final class TakeoverHistory {
      * (UNUSED_DELETE_TIMEOUT, chunks.c, 3.0.117).
      */
     private static final Duration RISK_REPORT_TIME = Duration.ofDays(7);
-
-    /** A later reply still completes the record. */
-    private static final Duration FETCH_TIME = Duration.ofMillis(500);
 
     private final LostChangeStore losses;
     private final LossReport report;
@@ -176,30 +170,6 @@ public final class TakeoverHistory {
         return new Requests.KnownTakeover(of(epoch.value())
                 .filter(takeover -> !takeover.leader().isEmpty())
                 .map(TakeoverHistory::forPeers));
-    }
-
-    /**
-     * Asks the peers for a takeover that this node has missed, because their reports have only the latest one. Without
-     * its record, the entries that it has discarded count as lost. Waits for at most {@link #FETCH_TIME}.
-     */
-    public void fetchIfMissed(long epoch, Requester requester, List<NodeId> peers) {
-        if (reply(new Requests.Epoch(epoch)).takeover().isPresent()) {
-            return;
-        }
-        try {
-            Workers.runAll("fetch-takeover", peers, FETCH_TIME, peer -> {
-                try {
-                    requester
-                            .call(peer, Requests.FETCH_TAKEOVER, new Requests.Epoch(epoch))
-                            .takeover()
-                            .ifPresent(this::add);
-                } catch (IOException e) {
-                    LOG.log(Level.DEBUG, "could not fetch a takeover from {0}: {1}", peer, e.getMessage());
-                }
-            });
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt(); // The caller must still record the entries.
-        }
     }
 
     /**

@@ -13,6 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.ClusterState;
 import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.MissedTakeovers;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.copies.CopyVerifier;
@@ -138,8 +139,9 @@ public final class StandbyController {
         this.readiness = readiness;
         this.events = events;
         this.stepDown = stepDown;
+        var missed = new MissedTakeovers(cluster.history(), network);
         this.sources = new ReplicaSources(unmanagedMaster, builder, (epoch, changes) -> {
-            cluster.history().fetchIfMissed(epoch, network, cluster.peers().reachableNodes());
+            missed.fetch(epoch, cluster.peers().reachableNodes());
             cluster.history().recordLoss(epoch, changes);
         });
         this.inputs =

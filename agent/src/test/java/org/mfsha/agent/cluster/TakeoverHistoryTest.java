@@ -204,7 +204,7 @@ final class TakeoverHistoryTest {
         peer.reportedBy("m1").ifPresent(history::add);
         var requester = new InMemoryRequester(new RequestHandlers().add(Requests.FETCH_TAKEOVER, peer::reply));
 
-        history.fetchIfMissed(2, requester, List.of(new NodeId("m1")));
+        new MissedTakeovers(history, requester).fetch(2, List.of(new NodeId("m1")));
         history.addLost(2, List.of(LOST), 1);
 
         Await.asserted(
