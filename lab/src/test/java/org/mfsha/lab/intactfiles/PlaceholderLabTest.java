@@ -275,9 +275,9 @@ class PlaceholderLabTest {
         }
     }
 
-    /** The real chunkservers disconnect during each of these faults, and register again afterwards. */
+    /** The real chunkservers disconnect meanwhile. With a forced timeout, the placeholders need their keep-alives. */
     @Test
-    void placeholdersOutlastAFrozenAgentAndALongWaitForAStandby() throws Exception {
+    void placeholdersOutlastALongWaitForAStandby() throws Exception {
         try (SmallCluster site = SmallCluster.start(Layout.PAIR, PAIR, "MATOCS_FORCE_TIMEOUT = 10")) {
             Lab lab = site.lab();
             Cluster cluster = site.cluster();
@@ -290,19 +290,36 @@ class PlaceholderLabTest {
             Future<Path> held = site.submit(() -> Files.createFile(file));
 
             Thread.sleep(Duration.ofSeconds(40)); // The interposer closes a held chunkserver after 35 s.
-            // Without the pause, the lease would expire for so long that the agent replaces mfsmaster.
-            assertThat(cluster.mfsha(leader, "pause")).returns(0, Commands.Result::exit);
-            lab.freezeFor(leader, ProcessSelector.AGENT, Duration.ofSeconds(15));
-            assertThat(cluster.mfsha(leader, "resume")).returns(0, Commands.Result::exit);
             cluster.setSynchronousMode("on", List.of(leader));
 
-            site.cluster().awaitPlaceholders(2);
-            assertThat(site.master()).isEqualTo(leader);
-            assertThat(cluster.log(leader))
-                    .containsOnlyOnce("placeholder chunkserver")
-                    .contains("now has 2 placeholder");
+            assertHasKeptPlaceholders(site, leader);
             held.cancel(true);
         }
+    }
+
+    @Test
+    void placeholdersOutlastAFrozenAgent() throws Exception {
+        try (SmallCluster site = SmallCluster.start(Layout.PAIR, PAIR)) {
+            Cluster cluster = site.cluster();
+            site.write("images", 1);
+            cluster.awaitPlaceholders(2);
+            String leader = site.master();
+
+            // Without the pause, the lease would expire for so long that the agent replaces mfsmaster.
+            assertThat(cluster.mfsha(leader, "pause")).returns(0, Commands.Result::exit);
+            site.lab().freezeFor(leader, ProcessSelector.AGENT, Duration.ofSeconds(15));
+            assertThat(cluster.mfsha(leader, "resume")).returns(0, Commands.Result::exit);
+
+            assertHasKeptPlaceholders(site, leader);
+        }
+    }
+
+    private static void assertHasKeptPlaceholders(SmallCluster site, String leader) throws Exception {
+        site.cluster().awaitPlaceholders(2);
+        assertThat(site.master()).isEqualTo(leader);
+        assertThat(site.cluster().log(leader))
+                .containsOnlyOnce("placeholder chunkserver")
+                .contains("now has 2 placeholder");
     }
 
     @Test

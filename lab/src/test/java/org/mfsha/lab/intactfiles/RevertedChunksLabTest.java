@@ -6,7 +6,6 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -33,16 +32,10 @@ class RevertedChunksLabTest {
     }
 
     @Test
-    void versionIncreaseThatIsLostWithTheQuorumIsNotReportedAsReverted() throws Exception {
+    void versionIncreaseThatReachesNoChunkserverIsNotReportedAsReverted() throws Exception {
         var site = new SmallSite(2, 1, false, false, 0);
-        try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 0, 1), prepared -> {
-            site.prepare(prepared.lab());
-            for (String node : List.of("m1", "m2", "w1")) {
-                // The write must reach mfsmaster before the lease expires.
-                prepared.set(node, "LEASE_MILLIS", "3000");
-                prepared.set(node, "DETECTION_MILLIS", "3000");
-            }
-        })) {
+        try (Cluster cluster =
+                Cluster.start(Cluster.spec().withHosts(2, 1, 0, 1), prepared -> site.prepare(prepared.lab()))) {
             Lab lab = cluster.lab();
             site.complete(lab);
             awaitRecovery(cluster);
@@ -57,12 +50,12 @@ class RevertedChunksLabTest {
                     file.getFD().sync();
                     return path;
                 });
-                lab.unplug("w1");
-                // The leader then holds the command. The standby stays down, because its takeover would undo it.
+                // The standby stays down, because its takeover would undo the increase.
                 lab.kill(cluster.otherCandidate(leader), ProcessSelector.AGENT);
+                cluster.dropOutput(leader, "tcp sport 9420");
                 Thread.ofPlatform().daemon().start(write);
-                Thread.sleep(Duration.ofSeconds(18)); // The duration of the fault.
-                lab.heal("w1");
+                Thread.sleep(Duration.ofSeconds(25)); // Both ends give the connections up.
+                cluster.on(leader, "nft", "delete table ip fault");
                 // Beside placeholder chunkservers, only the chunk loop returns to the previous version.
                 write.get(Cluster.CHUNK_LOOP.plus(Cluster.TIMEOUT).toSeconds(), TimeUnit.SECONDS);
             }

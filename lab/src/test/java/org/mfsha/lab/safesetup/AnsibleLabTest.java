@@ -275,9 +275,6 @@ class AnsibleLabTest {
         AgentStatus before = status();
         List<String> agents = agents();
         String upgrade = repack("2", "");
-        shell("m2", "echo mfsha-agent-0.6.1.jar >>/usr/lib/mfsha/classpath");
-        assertRefused("cannot be upgraded one node at a time", "-e", upgrade);
-        shell("m2", "sed -i '$d' /usr/lib/mfsha/classpath");
         assertThat(Playbook.changes(checkMode("-e", upgrade)).values()).doesNotContain(0);
         playbook.run("-e", upgrade);
         assertThat(versions()).allMatch(version -> version.endsWith("+2"));

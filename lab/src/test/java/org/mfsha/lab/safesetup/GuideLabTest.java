@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.system.Await;
+import org.mfsha.moosefs.copies.SuspectCopies;
 
 /**
  * Runs every command of the operator's guide, in order, on realistic hosts and compares the output with the guide.
@@ -212,6 +213,8 @@ class GuideLabTest {
                 echo new | dd of=overwritten conv=fsync status=none
                 mfsfileinfo earlier overwritten | grep -oE '[0-9A-F]{16}' >/root/pair
                 """);
+        // Until then, the leader itself would repair the copy when its chunkserver returns.
+        Thread.sleep(SuspectCopies.WRITEBACK_TIME.plusSeconds(15));
         shell("m2", """
                 set -- $(ssh root@w1 cat /root/pair)
                 systemctl stop moosefs-chunkserver

@@ -128,9 +128,10 @@ class OnlineAdoptionLabTest {
         cluster.expectIncident("EADDRINUSE");
         Path broken = Files.createFile(directory.resolve("broken"));
         Path program = directory.resolve("mfsmaster");
+        // Only a standby has -a. A failed self-test would prevent the adoption.
         Files.writeString(
                 program,
-                "#!/bin/sh\nif [ -e " + broken + " ]; then\n"
+                "#!/bin/sh\nif [ -e " + broken + " ] && [ \"$2\" = -a ]; then\n"
                         + "    exec strace -D -o /dev/null -e trace=listen -e "
                         + "inject=listen:error=EADDRINUSE mfsmaster \"$@\"\n"
                         + "fi\nexec mfsmaster \"$@\"\n");
