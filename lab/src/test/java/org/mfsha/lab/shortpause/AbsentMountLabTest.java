@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.fixture.AbsentAppender;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.system.Await;
@@ -75,7 +76,7 @@ class AbsentMountLabTest extends RecoveryTests {
             return cluster.awaitLeaderAbove(epoch);
         });
 
-        cluster.awaitProblem("w1", "appends-at-risk", inodeOf("risk.log"));
+        awaitReportOf("risk.log");
         assertThat(cluster.mfsha("w1", "history").output()).contains("risk.log (inode ");
         assertThat(cluster.mfsha("w1", "status").output()).doesNotContain("no acknowledged change was lost");
         assertThat(cluster.mfsha("w1", "status", "--json").output()).doesNotContain("risk.log");
@@ -95,11 +96,13 @@ class AbsentMountLabTest extends RecoveryTests {
             return cluster.awaitLeaderAbove(interim);
         });
 
-        cluster.awaitProblem("w1", "appends-at-risk", inodeOf("late.log"));
+        awaitReportOf("late.log");
     }
 
-    private String inodeOf(String name) throws Exception {
-        return "inode " + Files.getAttribute(second.resolve(name), "unix:ino");
+    /** The report follows the recovery, which waits for the absent mount's chunk lock although the append does not. */
+    private void awaitReportOf(String name) throws Exception {
+        RecoveryWait.awaitAgent(cluster.lab(), Duration.ofMinutes(2));
+        cluster.awaitProblem("w1", "appends-at-risk", "inode " + Files.getAttribute(second.resolve(name), "unix:ino"));
     }
 
     @Tag("long")
@@ -117,7 +120,7 @@ class AbsentMountLabTest extends RecoveryTests {
             return cluster.awaitLeaderAbove(interim);
         });
 
-        cluster.awaitProblem("w1", "appends-at-risk", inodeOf("unknown.log"));
+        awaitReportOf("unknown.log");
     }
 
     @Tag("long")
