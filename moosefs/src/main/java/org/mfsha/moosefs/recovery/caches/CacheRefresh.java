@@ -1,11 +1,13 @@
 package org.mfsha.moosefs.recovery.caches;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.PrimitiveIterator;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
@@ -44,6 +46,13 @@ final class CacheRefresh {
     /** The queries use this message id and the ones below it. */
     private static final int FIRST_ID = Client.UNLOCK_ID - 1;
 
+    /**
+     * How long the invalidations of the listed files wait for a first request from the kernel. A new mount can get the
+     * session of a returning one on its host (iptosesid.c), and crashes if it applies one before its tables exist
+     * (mfsmount.c starts the threads before read_data_init; 3.0.117 and 4.59.2).
+     */
+    private static final long START_TIME = Duration.ofSeconds(2).toNanos();
+
     private static final int BYTES_PER_TABLE_ENTRY = 100;
 
     /** The chunks of a file that have yet to be invalidated, up to but excluding {@code endIndex}. */
@@ -67,6 +76,9 @@ final class CacheRefresh {
 
     /** The size of the master's list, while {@link #files} refers to it. */
     private int listBytes;
+
+    /** Present while the mount may still be starting; see {@link #START_TIME}. */
+    private OptionalLong startingSince = OptionalLong.empty();
 
     private boolean awaitsList;
     private boolean coversAllFiles;
@@ -100,11 +112,19 @@ final class CacheRefresh {
     }
 
     /** Like {@link #invalidateAll}, for the files that the master now lists for the session. They replace those. */
-    void invalidateListed(long session) {
+    void invalidateListed(long session, long now) {
+        startingSince = OptionalLong.of(now);
         awaitsList = true;
         coversAllFiles = true;
         hasInvalidations = true;
         toMaster.accept(Messages.openFilesQuery(FIRST_ID, session));
+    }
+
+    /** Records a request, which may show that the mount serves the kernel. */
+    void requested(int type) {
+        if (Messages.namesFile(type)) {
+            startingSince = OptionalLong.empty();
+        }
     }
 
     private void sendQueries() {
@@ -118,7 +138,7 @@ final class CacheRefresh {
     }
 
     private boolean hasRoomForQuery() {
-        return queries.size() < MAX_QUERIES && remainders.size() < MAX_QUERIES;
+        return startingSince.isEmpty() && queries.size() < MAX_QUERIES && remainders.size() < MAX_QUERIES;
     }
 
     /** Handles a message from the master, and returns whether it answers one of these queries. */
@@ -172,6 +192,9 @@ final class CacheRefresh {
     /** Sends further invalidations. */
     void tick(long now) {
         sentSinceTick = 0;
+        if (now - startingSince.orElse(now) >= START_TIME) {
+            startingSince = OptionalLong.empty();
+        }
         sendInvalidations(now);
         sendQueries();
     }

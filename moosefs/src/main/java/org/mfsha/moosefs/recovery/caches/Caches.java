@@ -126,11 +126,11 @@ public final class Caches {
         return hasReloaded() && !accepted.isReconnection();
     }
 
-    /** Starts to invalidate the open files of a connection that {@link #mayFollowReload}. A new mount has none. */
+    /** Starts to invalidate the open files of a connection that {@link #mayFollowReload}. */
     public void resumedAfterReload(Client client, long now) {
         cacheOf(client).ifPresent(cache -> {
             cache.mayResendUntil(now + Sessions.resendTime(now - reloadedAt.orElseThrow()));
-            refreshFor(client, cache).invalidateListed(client.session());
+            refreshFor(client, cache).invalidateListed(client.session(), now);
         });
     }
 
@@ -171,6 +171,8 @@ public final class Caches {
     /** Records why a request waits now, or that it does not. */
     public void waits(Request request, Wait wait, long now) {
         cacheOf(request.client()).ifPresent(cache -> cache.waits(request, wait, now));
+        refreshOf(request.client())
+                .ifPresent(refresh -> refresh.requested(request.packet().type()));
     }
 
     /** Forgets a request that has been answered or abandoned. */

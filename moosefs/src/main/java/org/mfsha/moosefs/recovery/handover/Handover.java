@@ -136,7 +136,7 @@ public final class Handover {
     public Stream<String> pendingWork(long now) {
         if (phase.isHandingOver()) {
             return clients.all().stream()
-                    .filter(client -> !late.isRecovering(client))
+                    .filter(client -> !late.isRecovering(client) && !client.needsOnlyInvalidations())
                     .flatMap(client -> client.describeInFlight(now));
         }
         return Stream.concat(

@@ -413,6 +413,14 @@ public final class Messages {
                         .array());
     }
 
+    /** Returns whether this is one of the usual requests for a file, which only a running mount sends. */
+    public static boolean namesFile(int type) {
+        return switch (type) {
+            case LOOKUP, GETATTR, OPEN, READ_CHUNK, FLOCK, POSIX_LOCK -> true;
+            default -> needsWriteAccess(type);
+        };
+    }
+
     /** Builds a query for the inodes that a session has open (matoclserv.c, matoclserv_list_open_files). */
     public static Packet openFilesQuery(int id, long session) {
         return new Packet(

@@ -71,6 +71,28 @@ final class CacheRefreshTest {
         return mount;
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void mountThatRegistersAfterAReloadGetsNoInvalidationWhileItMayBeStarting(boolean sendsRequest) {
+        scenario.startHandover();
+        scenario.policy.reloading(scenario.now);
+        Mount mount = scenario.new Mount(new ClientSession(3, ClientPackets.NEW_SESSION, WITH_RANGES, 0));
+        mount.assertMasterReceived(Messages.openFilesQuery(QUERY, 3));
+        byte[] list = ByteBuffer.allocate(8).putInt(QUERY).putInt(FILE).array();
+        mount.masterSends(new Packet(Packet.LIST_OPEN_FILES + 1, list));
+        scenario.advance(1_500);
+        mount.assertMasterReceived();
+
+        if (sendsRequest) {
+            mount.assertForwarded(writeEnd(1, FILE, CHUNK));
+        }
+        scenario.advance(sendsRequest ? 10 : 500);
+
+        mount.assertMasterReceived(Messages.attributesQuery(QUERY, FILE));
+        mount.masterSends(lengthReply(QUERY, 1));
+        mount.assertClientReceived(rangeInvalidation(FILE, 0));
+    }
+
     /** Returns a late mount that has the inodes from 100 on open. */
     private Mount returnToManyFiles(int count) {
         scenario = new Scenario(
