@@ -2,15 +2,13 @@ package org.mfsha.moosefs.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Runs the script in which new exports disconnect all mounts. */
 final class ChangedExportsSimulationTest {
-    private static final long FIRST_SEED =
-            -(List.of(Script.values()).indexOf(Script.CHANGED_EXPORTS) + 1L) * Script.SEEDS;
+    private static final long FIRST_SEED = Script.CHANGED_EXPORTS.firstSeed();
 
     @Test
     void violatesNoInvariant() {

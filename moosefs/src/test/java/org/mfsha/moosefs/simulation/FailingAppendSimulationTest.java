@@ -2,15 +2,13 @@ package org.mfsha.moosefs.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the takeover distinguishes fast overwrites from the attempts of an append that keeps failing. */
 final class FailingAppendSimulationTest {
-    private static final long FIRST_SEED =
-            -(List.of(Script.values()).indexOf(Script.FAILING_APPEND) + 1L) * Script.SEEDS;
+    private static final long FIRST_SEED = Script.FAILING_APPEND.firstSeed();
 
     @Test
     void violatesNoInvariant() {

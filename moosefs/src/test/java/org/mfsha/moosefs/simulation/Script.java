@@ -281,6 +281,11 @@ enum Script {
         return seed < 0 ? Optional.of(values()[(int) ((-seed - 1) / SEEDS)]) : Optional.empty();
     }
 
+    /** Returns the lowest of this script's {@link #SEEDS}. */
+    long firstSeed() {
+        return -(List.of(values()).indexOf(this) + 1L) * SEEDS;
+    }
+
     Settings settings() {
         // Their truncations must remove whole chunks.
         boolean shortChunks =
