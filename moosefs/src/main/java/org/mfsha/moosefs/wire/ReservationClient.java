@@ -32,7 +32,6 @@ public final class ReservationClient {
     private static final Logger LOG = System.getLogger(ReservationClient.class.getName());
     private static final int REGISTER = 400;
     private static final int TRUNCATE = 464;
-    private static final int LIST_OPEN_FILES = 532;
     /** The magic number of a REGISTER request (MFSCommunication.h, FUSE_REGISTER_BLOB_ACL). */
     public static final String REGISTER_MAGIC = "DjI1GAQDULI5d2YjA26ypc3ovkhjvhciTQVx3CS4nYgtBoUcsljiVpsErJENHaw0";
 
@@ -208,12 +207,12 @@ public final class ReservationClient {
     private void readSessions(PacketChannel channel, List<Long> sessions) throws IOException {
         channel.sendAll(sessions.stream()
                 .map(id -> new Packet(
-                        LIST_OPEN_FILES,
+                        Packet.LIST_OPEN_FILES,
                         ByteBuffer.allocate(4).putInt(id.intValue()).array()))
                 .toList());
         List<Long> all = new ArrayList<>();
         for (int i = 0; i < sessions.size(); i++) {
-            PayloadReader inodes = receive(channel, LIST_OPEN_FILES);
+            PayloadReader inodes = receive(channel, Packet.LIST_OPEN_FILES);
             while (inodes.remaining() > 0) {
                 all.add(inodes.u32());
             }
