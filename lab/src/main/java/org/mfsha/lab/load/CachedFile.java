@@ -76,6 +76,14 @@ public final class CachedFile implements AutoCloseable {
         }
     }
 
+    /** Like {@link #read}, between {@link #lock} and {@link #unlock}. */
+    public long readUnderLock(long offset) throws IOException {
+        lock();
+        long value = read(offset);
+        unlock();
+        return value;
+    }
+
     /**
      * Repeats a stale read of the first number, and returns whether it stays below the expected value for longer than
      * MooseFS's own race can explain.

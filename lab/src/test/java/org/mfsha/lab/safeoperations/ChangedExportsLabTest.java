@@ -47,7 +47,7 @@ class ChangedExportsLabTest extends LostReplyTests {
             writer.write(0, OLD);
             for (int count = 0; count < MOUNTS; count++) {
                 readers.add(new CachedFile(newMount().resolve(name)));
-                assertThat(readUnderLock(readers.getLast())).isEqualTo(OLD);
+                assertThat(readers.getLast().readUnderLock(0)).isEqualTo(OLD);
             }
             assertThat(cluster.recovery().active()).isEqualTo(duringRecovery);
             writer.lock();
@@ -57,7 +57,7 @@ class ChangedExportsLabTest extends LostReplyTests {
             writer.write(0, NEW);
             writer.unlock();
             List<Future<Long>> reads = readers.stream()
-                    .map(reader -> inBackground(() -> readUnderLock(reader)))
+                    .map(reader -> inBackground(() -> reader.readUnderLock(0)))
                     .toList();
             removeFilters("client1");
 
@@ -88,12 +88,5 @@ class ChangedExportsLabTest extends LostReplyTests {
                 () -> cluster.on("client1", "ss", "-Htn", "state", "established", "dport", "9421")
                         .output()
                         .isBlank());
-    }
-
-    private static long readUnderLock(CachedFile file) throws Exception {
-        file.lock();
-        long value = file.read(0);
-        file.unlock();
-        return value;
     }
 }

@@ -157,7 +157,7 @@ class LateMountLabTest extends LostReplyTests {
             cluster.awaitLeaderAbove(epoch);
             List<String> duringRecovery = connections();
             cluster.filterFirst("client1", "output", "tcp dport 9421 @ih,0,32 492 counter"); // FLOCK
-            Future<Long> read = inBackground(() -> readUnderLock(waiter, 0));
+            Future<Long> read = inBackground(() -> waiter.readUnderLock(0));
             Await.until(
                     "the lock request",
                     Cluster.TIMEOUT,
@@ -203,7 +203,7 @@ class LateMountLabTest extends LostReplyTests {
                 }
                 var reader = new CachedFile(view.resolve(name));
                 cached.put(name, reader);
-                assertThat(readUnderLock(reader, change.offset)).isNotEqualTo(change.result);
+                assertThat(reader.readUnderLock(change.offset)).isNotEqualTo(change.result);
             }
         }
     }
@@ -223,17 +223,10 @@ class LateMountLabTest extends LostReplyTests {
             }
             expect("the first read of " + name, change.result, () -> {
                 try (CachedFile reader = cached.get(name)) {
-                    return readUnderLock(reader, change.offset);
+                    return reader.readUnderLock(change.offset);
                 }
             });
         }
-    }
-
-    private static long readUnderLock(CachedFile file, long offset) throws IOException {
-        file.lock();
-        long value = file.read(offset);
-        file.unlock();
-        return value;
     }
 
     /**
