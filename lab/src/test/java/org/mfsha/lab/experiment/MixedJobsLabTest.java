@@ -29,11 +29,31 @@ class MixedJobsLabTest {
     @Tag("guarantee")
     @Test
     void survivingHostsKeepCorrectDataAfterAHostLossAndACrash() throws Exception {
-        var spec = Cluster.spec().withHosts(Layout.TRIO.candidates(), 0, 0, 2);
-        try (var trio = SmallCluster.start(spec, new SmallSite(2, 1, false, false, 0), List.of())) {
-            runThrough(trio.lab(), 1, Fault.powerLoss(Role.LEADER));
-            runThrough(trio.lab(), 2, Fault.kill(Role.LEADER, ProcessSelector.MFSMASTER));
+        try (var trio = startTrio()) {
+            runThrough(trio.lab(), 1, untilTakeover(Fault.powerLoss(Role.LEADER)));
+            runThrough(trio.lab(), 2, untilTakeover(Fault.kill(Role.LEADER, ProcessSelector.MFSMASTER)));
         }
+    }
+
+    @Tag("long")
+    @Test
+    void hostsKeepCorrectDataWhenChangedExportsDisconnectTheirMounts() throws Exception {
+        try (var trio = startTrio()) {
+            for (int number = 1; number <= 3; number++) {
+                Fault apply = OperatorCommand.APPLY.start(number);
+                runThrough(trio.lab(), number, apply.and(new Fault("it ends", apply.revert(), _ -> {})));
+            }
+        }
+    }
+
+    private static SmallCluster startTrio() throws Exception {
+        var spec = Cluster.spec().withHosts(Layout.TRIO.candidates(), 0, 0, 2);
+        return SmallCluster.start(spec, new SmallSite(2, 1, false, false, 0), List.of());
+    }
+
+    private static Fault untilTakeover(Fault fault) {
+        return fault.and(new Fault(
+                "a takeover", topology -> topology.lab().awaitLeader(topology.epoch(), Cluster.TIMEOUT), _ -> {}));
     }
 
     private static void runThrough(Lab lab, int number, Fault fault) throws Exception {
@@ -44,7 +64,6 @@ class MixedJobsLabTest {
                 new MixedRound(lab, topology.leader(), number, seed, MixedJobs.SAFE_COMMIT_GAP, survivors, _ -> {})) {
             lab.awaitSynchronous(Cluster.TIMEOUT);
             fault.inject().apply(topology);
-            lab.awaitLeader(topology.epoch(), Cluster.TIMEOUT);
             round.awaitResumption(MAX_ABSENCE);
             fault.revert().apply(topology);
             MixedJobs.Report report = round.verify();
