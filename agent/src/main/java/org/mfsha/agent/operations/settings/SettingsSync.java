@@ -87,6 +87,7 @@ public final class SettingsSync {
     /** Returns the changes that the settings would make on this node, or fails if they cannot be installed. */
     List<String> validate(SharedSettings settings) throws IOException {
         try {
+            var _ = settings.appliedTo(members.config()); // Fails if this node's file is invalid or read-only.
             return Stream.of(current, SharedSettings.read(file))
                     .flatMap(before -> settings.changesSince(before).stream())
                     .distinct()
