@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.fixture.SharedClusterTests;
 import org.mfsha.lab.system.Await;
@@ -51,15 +50,7 @@ class DamagedReplicaLabTest extends SharedClusterTests {
     void standbyThatHasLostAnAcknowledgedEntryDoesNotTakeOverByItself() throws Exception {
         createDirectory("confirmed-last");
         cluster.lab().powerOff(leader, WITNESS);
-        long agent = cluster.lab()
-                .processes(standby, ProcessSelector.AGENT)
-                .getFirst()
-                .pid();
-        Commands.run("kill", "-TERM", Long.toString(agent));
-        Await.until(
-                "the standby to stop",
-                Cluster.TIMEOUT,
-                () -> cluster.lab().processes(standby, ProcessSelector.ALL).isEmpty());
+        Cluster.terminateAgent(cluster.lab(), standby);
         Path file = changelog(standby);
         String entries = Files.readString(file, ISO_8859_1);
         Files.writeString(

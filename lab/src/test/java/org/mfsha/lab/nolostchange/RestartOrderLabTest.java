@@ -8,12 +8,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.Lab;
-import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.fixture.Cluster;
-import org.mfsha.lab.system.Await;
-import org.mfsha.lab.system.Commands;
 
 /** Tests a clean stop of all agents, after which the previous leader is the last to start. */
 @Tag("long")
@@ -31,10 +28,10 @@ class RestartOrderLabTest {
             Path reader = lab.mount("client2");
             lab.awaitSynchronous(Cluster.TIMEOUT);
 
-            stop(lab, standby);
+            Cluster.terminateAgent(lab, standby);
             Files.createDirectory(writer.resolve("last"));
-            stop(lab, "w1");
-            stop(lab, leader);
+            Cluster.terminateAgent(lab, "w1");
+            Cluster.terminateAgent(lab, leader);
             assertThat(lab.host("w1").var("mfsha").resolve("in-sync")).content().doesNotContain(standby);
 
             lab.start(standby);
@@ -49,14 +46,5 @@ class RestartOrderLabTest {
             assertThat(reader.resolve("last")).isDirectory();
             assertThat(waiting.isNotReady(standby, "entries-missing")).isTrue();
         }
-    }
-
-    private static void stop(Lab lab, String node) throws Exception {
-        long agent = lab.processes(node, ProcessSelector.AGENT).getFirst().pid();
-        Commands.run("kill", "-TERM", Long.toString(agent));
-        Await.until(
-                "all processes to exit on " + node,
-                Cluster.TIMEOUT,
-                () -> lab.processes(node, ProcessSelector.ALL).isEmpty());
     }
 }

@@ -90,7 +90,11 @@ class CandidateLabTest extends SharedClusterTests {
         cluster.awaitProblem("m1", "no-voter-state", "m1");
 
         cluster.lab().powerOn("w1");
-        cluster.leader();
+        // The power failure may have cost m2 an entry that only the wiped disk had, so the administrator decides.
+        cluster.awaitNotReady("w1", "m2", "entries-missing", "has lost power");
+        Commands.Result failover = cluster.mfsha("m2", "failover", "--yes");
+        assertThat(failover.exit()).as(failover.output()).isZero();
+        assertThat(cluster.leader().node()).isEqualTo("m2");
         assertThat(cluster.lab().host("m1").var("mfsha").resolve("voter-state"))
                 .content()
                 .contains("promised 0\n");

@@ -302,7 +302,7 @@ final class ReadinessLabTest extends SharedClusterTests {
             HostFaults.shiftClock(host(standby), Duration.ofDays(2));
             awaitNotReady("clock-wrong");
             cluster.lab().powerOff(leader);
-            cluster.stopAgent(standby);
+            Cluster.terminateAgent(cluster.lab(), standby);
             cluster.lab().start(standby);
 
             awaitNotReady("clock-wrong");

@@ -116,7 +116,7 @@ class AdviceLabTest extends SharedClusterTests {
         Advice.forNode(cluster, WITNESS, standby, "ports-differ").mentions("set the same ports", "restart its agent");
         Files.writeString(cfg, original);
         assertThat(cluster.mfsha(standby, "step-down")).returns(0, Commands.Result::exit);
-        cluster.stopAgent(standby);
+        Cluster.terminateAgent(cluster.lab(), standby);
         cluster.lab().start(standby);
 
         assertStandbyTakesOver();

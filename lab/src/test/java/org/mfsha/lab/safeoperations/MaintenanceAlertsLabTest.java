@@ -8,10 +8,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.fixture.SharedClusterTests;
-import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
 /** Tests with a real Prometheus that the procedures of the guide raise no critical alert. */
@@ -58,12 +56,6 @@ final class MaintenanceAlertsLabTest extends SharedClusterTests {
     /** Stops the agent as the package and systemd do. */
     private void stepDownAndStop(String node) throws Exception {
         assertThat(cluster.mfsha(node, "step-down")).returns(0, Commands.Result::exit);
-        long agent =
-                cluster.lab().processes(node, ProcessSelector.AGENT).getFirst().pid();
-        Commands.run("kill", "-TERM", Long.toString(agent));
-        Await.until(
-                "all processes to exit on " + node,
-                Cluster.TIMEOUT,
-                () -> cluster.lab().processes(node, ProcessSelector.ALL).isEmpty());
+        Cluster.terminateAgent(cluster.lab(), node);
     }
 }

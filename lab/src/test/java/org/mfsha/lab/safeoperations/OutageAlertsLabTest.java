@@ -54,7 +54,13 @@ final class OutageAlertsLabTest extends SharedClusterTests {
 
     @Test
     void pagesIfBothCandidatesAreDown() throws Exception {
-        assertPages(() -> cluster.lab().powerOff(leader, standby), () -> {});
+        assertPages(() -> cluster.lab().powerOff(leader, standby), () -> {
+            cluster.restoreSteadyState();
+            for (String node : List.of(leader, standby, "w1")) { // The possible loss has its own critical alert.
+                cluster.awaitProblem(node, "changes-lost");
+                assertThat(cluster.mfsha(node, "history", "--acknowledge")).returns(0, Commands.Result::exit);
+            }
+        });
     }
 
     @Test
