@@ -89,9 +89,10 @@ class FileSystemStatusLabTest {
             long deadline = System.nanoTime() + WORK.toNanos();
             for (int round = 0; System.nanoTime() - deadline < 0; round++) {
                 work(lab, round);
-                // mfsmaster adds the second copy as soon as a write ends, so this one stays unfinished.
+                // mfsmaster adds the second copy as soon as a write ends, so each attempt starts another chunk.
                 try (var out = new FileOutputStream(lab.mount("client1") + "/lazy/unfinished")) {
                     Await.until("a chunk without its second copy", Cluster.TIMEOUT, () -> {
+                        out.getChannel().position(out.getChannel().position() + (64 << 20));
                         out.write(new byte[1 << 16]);
                         return lab.queryMaster(Cluster.TIMEOUT, MasterProbe::chunkProgress)
                                         .endangeredChunks()
