@@ -181,7 +181,7 @@ class AdviceLabTest extends SharedClusterTests {
 
         String option = Advice.ofRefusal(cluster, standby, "step-down").value("add (--[a-z-]+)");
         assertThat(cluster.mfsha(standby, "step-down", option)).returns(0, Commands.Result::exit);
-        cluster.stopAgent(standby);
+        Cluster.terminateAgent(cluster.lab(), standby);
         cluster.lab().start(standby);
         cluster.lab().start(WITNESS);
 
