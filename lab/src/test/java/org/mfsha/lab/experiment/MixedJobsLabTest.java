@@ -35,7 +35,9 @@ class MixedJobsLabTest {
         }
     }
 
+    /** mfsmaster 4.56.5 to 4.58.0 can crash when it disconnects a mount that waits in flock (flock_disconnected). */
     @Tag("long")
+    @Tag("only-moosefs3")
     @Test
     void hostsKeepCorrectDataWhenChangedExportsDisconnectTheirMounts() throws Exception {
         try (var trio = startTrio()) {
